@@ -60,16 +60,18 @@ inline void store_all(ingest::PointSource& source, size_t batch_bytes) {
         MUST(changed->star().size() == needs.table->star().size() + needs.columns.size());
         for (const ingest::NeededColumn& column : needs.columns) MUST(changed->find(column.name) != nullptr);
       }
-    for (size_t i = 0; i < batch.possible_repeats(); ++i)
-      if (const auto rows = batch.check_repeat(i))
+    for (size_t i = 0; i < batch.repeats().possible(); ++i)
+      if (const auto rows = batch.repeats().check(i))
         MUST(rows->range.slices.front().start <= rows->range.slices.front().end);
-    batch.drop_repeats();
-    for (const ingest::Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
-    for (const ReadingBlock& block : batch.take_blocks(Timestamp{1}, Seconds{1})) {
+    batch.repeats().drop();
+    for (const ingest::BatchCollisions::Lookup& lookup : batch.collisions().lookups())
+      batch.collisions().separate(lookup, {}, origins);
+    for (const ReadingBlock& block : batch.blocks().take(Timestamp{1}, Seconds{1})) {
       MUST(block.is_within_limits());
       for (size_t i = 0; i < block.series.size(); ++i) check_mutation(batch.schema(), mutation_of(block, i));
     }
-    for (Mutation mutation; batch.next(Timestamp{1}, Seconds{1}, mutation);) check_mutation(batch.schema(), mutation);
+    for (Mutation mutation; batch.mutations().next(Timestamp{1}, Seconds{1}, mutation);)
+      check_mutation(batch.schema(), mutation);
     source.commit(batch);
   }
 }

@@ -3,7 +3,6 @@
 #include "core/features/ingest/batch.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "core/base/checksum.h"
 #include "core/base/error_payload.h"
@@ -20,10 +19,9 @@
 namespace ringlet::ingest {
 namespace {
 
-constexpr size_t kCopies = 3;  // of a row: here with a vector's spare capacity, in its block, and in the log's buffer
 constexpr size_t kPartitionBytes = 160;         // here and as a series of a block
 constexpr size_t kMutationOverheadBytes = 352;  // more for a write in flight, unless the series is plain
-constexpr size_t kTableBytes = 2048, kNameBytes = 64, kRejectionBytes = 256, kContestedBytes = 256;
+constexpr size_t kTableBytes = 2048;
 constexpr size_t kNamesSearchedMax = 64, kLayoutsKept = 32;
 constexpr int64_t kMillisPerDay = 86'400'000;
 
@@ -86,80 +84,42 @@ struct Batch::RowTime {
 };
 
 void Batch::begin(Context context) {
-  for (TableUse& use : tables_)
+  for (TableUse& use : store_.tables)
     if (!use.needs.is_missing && layouts_.size() < kLayoutsKept) layouts_.push_back(std::move(use.layout));
   if (context.schema != context_.schema) layouts_.clear();
   context_ = std::move(context);
   if (context_.guardrails != nullptr && context_.guardrails->bounds(Guardrail::column_value_size))
     context_.series = nullptr;  // its tags were not measured for this writer
   if (context_.series != nullptr) context_.series->begin_batch(context_.schema);
-  tables_.clear();
+  store_.clear();
+  collisions_.clear();
+  repeats_.clear();
+  blocks_.clear();
+  mutations_.clear();
   last_table_ = nullptr;
   series_index_.clear(series_.size());
-  partition_index_.clear(partitions_.size());
   series_.clear();
-  partitions_.clear();
-  rows_.clear();
-  contested_.clear();
-  cells_.clear();
   keys_.clear();
-  blocks_.resize(std::min<size_t>(blocks_.size(), 1));
-  rejections_.clear();
   skipped_members_.clear();
-  possible_repeats_.clear();
-  repeats_.clear();
-  order_.clear();
-  replaced_cells_.clear();
-  other_bytes_ = next_partition_ = next_row_ = 0;
-  replacements_.clear();
-  watched_.clear();
-  notices_.clear();
-  points_ = kept_bytes_ = used_blocks_ = 0;
   conflicts_ = {};
   lacks_arrivals_ = false;
 }
 
 size_t Batch::bytes() const {
-  return kCopies * (kept_bytes_ + rows_.size() * sizeof(Row) + cells_.size() * sizeof(Cell)) +
-         2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) + partitions_.size() * kPartitionBytes +
-         other_bytes_;
+  return kCopies * (store_.kept_bytes + store_.rows.size() * sizeof(Row) + store_.cells.size() * sizeof(Cell)) +
+         2 * (series_.size() * sizeof(Series) + keys_.size() * sizeof(Slice)) +
+         store_.partitions.size() * kPartitionBytes + store_.other_bytes;
 }
 
 bool Batch::is_full() const {
   if (bytes() >= context_.bytes_max || lacks_arrivals_) return true;
   return needs_reads() &&
-         (partitions_.size() >= context_.read_partitions_max || contested_.size() >= kContestedPointsMax ||
-          possible_repeats_.size() >= std::min(kPossibleRepeatsMax, context_.read_partitions_max));
-}
-
-Batch::Slice Batch::keep(BytesView bytes) {
-  const Slice slice = make_room(bytes.size());
-  std::ranges::copy(bytes, bytes_.data() + slice.at);
-  return slice;
-}
-
-Batch::Slice Batch::keep_short_decimal(const Value& value) {
-  const std::optional<double> number = short_decimal(value);
-  if (!number) return {};
-  const Slice slice = make_room(sizeof(double));
-  store_big(bytes_.data() + slice.at, std::bit_cast<uint64_t>(*number));
-  return slice;
-}
-
-Batch::Cells Batch::keep(std::vector<Cell>& cells) {
-  const Cells kept{static_cast<uint32_t>(cells_.size()), static_cast<uint32_t>(cells.size())};
-  for (const Cell& cell : cells) cells_.push_back(cell);
-  cells.clear();
-  return kept;
-}
-
-void Batch::reject(uint32_t source, Error error, const Table* table) {
-  other_bytes_ += kRejectionBytes + error.detail.size();
-  rejections_.push_back({source, std::move(error), table});
+         (store_.partitions.size() >= context_.read_partitions_max || collisions_.contested() >= kContestedPointsMax ||
+          repeats_.possible() >= std::min(kPossibleRepeatsMax, context_.read_partitions_max));
 }
 
 void Batch::skip_member(uint32_t source, Error error) {
-  other_bytes_ += kRejectionBytes + error.detail.size();
+  store_.other_bytes += kRejectionBytes + error.detail.size();
   skipped_members_.push_back({source, std::move(error), table_});
 }
 
@@ -167,16 +127,17 @@ bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, u
   if (context_.is_provisional && !point.time_ns) [[unlikely]]
     return true;
   const bool is_watched =
-      point.time_ns && (!to.topic.empty() || (points_ < kWatchedLinesMax && (*point.time_ns < kUnsetClockNanosMax ||
-                                                                             *point.time_ns % 1'000'000 != 0)));
+      point.time_ns &&
+      (!to.topic.empty() ||
+       (store_.points < kWatchedLinesMax && (*point.time_ns < kUnsetClockNanosMax || *point.time_ns % 1'000'000 != 0)));
   if (context_.series != nullptr && add_plain(to, point, arrival_ns, source))
     return !is_watched || check_own_time(to, arrival_ns);
-  const uint32_t points_before = points_;  // a point that needs columns gets no row yet
+  const uint32_t points_before = store_.points;  // a point that needs columns gets no row yet
   if (Status added = try_add(to, point, arrival_ns, source); !added) [[unlikely]] {
     reject(source, std::move(added).error(), table_);
     return false;
   }
-  if (is_watched && points_ > points_before && !check_own_time(to, arrival_ns)) return false;
+  if (is_watched && store_.points > points_before && !check_own_time(to, arrival_ns)) return false;
   for (Error& misfit : misfits_) skip_member(source, std::move(misfit));
   return true;
 }
@@ -184,8 +145,7 @@ bool Batch::add(const Destination& to, const Point& point, int64_t arrival_ns, u
 void Batch::begin_point() {
   regulars_.clear();
   statics_.clear();
-  missing_.clear();
-  wanted_.clear();
+  columns_.begin_point();
   misfits_.clear();
   table_ = nullptr;
 }
@@ -198,34 +158,37 @@ Status Batch::try_add(const Destination& to, const Point& point, int64_t arrival
   table_ = use.layout.table.get();
   key_.assign(keys_.begin() + series.first_key, keys_.begin() + series.first_key + std::ssize(use.layout.keys));
   for (uint32_t i = 0; i < series.regulars.count; ++i) {
-    regulars_.push_back(cells_[series.regulars.first + i]);
-    other_bytes_ += kCopies * regulars_.back().value.size;
+    regulars_.push_back(store_.cells[series.regulars.first + i]);
+    store_.other_bytes += kCopies * regulars_.back().value.size;
   }
   fields_name_key_ = false;
-  const size_t bytes_before = kept_bytes_, cells_before = regulars_.size(), replacements_before = replacements_.size();
+  const size_t bytes_before = store_.kept_bytes, cells_before = regulars_.size(),
+               replacements_before = store_.replacements.size();
   TRY_STATUS(take_fields(use, to, point));
-  if (!missing_.empty()) [[unlikely]] {
+  if (!columns_.missing.empty()) [[unlikely]] {
     TRY_STATUS(check_key(use.layout));
-    Status needed = record_needs(use);
+    Status needed = columns_.record_needs(use);
     const bool lacks_only_members = series.is_complete && point.fields.front().value.kind == Value::Kind::json;
     const bool is_stored_in_part = context_.is_provisional && series.is_complete && !use.needs.is_missing;
     if (needed ? !is_stored_in_part : !lacks_only_members) return needed;
-    if (!needed) misfits_.insert(misfits_.end(), missing_.size(), needed.error());
+    if (!needed) misfits_.insert(misfits_.end(), columns_.missing.size(), needed.error());
     for (const Field& field : point.fields)
-      if (std::ranges::find(missing_, field.name, &NeededColumn::name) != missing_.end()) note_unstored(field);
+      if (std::ranges::find(columns_.missing, field.name, &NeededColumn::name) != columns_.missing.end())
+        note_unstored(field);
   }
   if (regulars_.size() == cells_before && statics_.empty() && !misfits_.empty()) [[unlikely]]
     return fail(std::move(misfits_.front()));
-  if (regulars_.size() == cells_before && statics_.empty() && kept_bytes_ == bytes_before) [[unlikely]]
+  if (regulars_.size() == cells_before && statics_.empty() && store_.kept_bytes == bytes_before) [[unlikely]]
     return fail(Errc::invalid, "the point has no value for any column of " + full_name(*use.layout.table));
   if (!point.time_ns && use.layout.merges_milliseconds) arrival_ns = in_free_millisecond(*table_, arrival_ns);
   TRY_STATUS(add_row(index, point.time_ns.value_or(arrival_ns), source));
-  if (!wanted_.empty() && !use.needs.add(wanted_)) [[unlikely]]
-    note(Notice::numbers_as_text, use);
+  if (!columns_.wanted.empty() && !use.needs.add(columns_.wanted)) [[unlikely]]
+    store_.note(Notice::numbers_as_text, use);
   if (!point.time_ns && to.is_only_point && use.layout.ends_with_time &&
       key_[use.layout.key_index(*use.layout.time)].at == kNone)
-    replacements_.resize(replacements_before);                                             // its row is new
-  partitions_[last_partition_].fits_block &= replacements_.size() == replacements_before;  // it may need tombstones
+    store_.replacements.resize(replacements_before);  // its row is new
+  store_.partitions[last_partition_].fits_block &=
+      store_.replacements.size() == replacements_before;  // it may need tombstones
   if (!to.table.empty() || may_share_key(series)) note_contested(to, point, series);
   if (point.time_ns ? to.is_replay : to.may_repeat) note_possible_repeat(series, to, point.time_ns.has_value());
   return {};
@@ -236,7 +199,7 @@ int64_t Batch::in_free_millisecond(const Table& table, int64_t arrival_ns) {
   if (lacks_arrivals_) return arrival_ns;
   uint64_t key_hash = hash64(table.id.bytes());
   for (const Slice part : key_)
-    if (part.at != kNone) key_hash = hash64(view(part), key_hash);
+    if (part.at != kNone) key_hash = hash64(store_.view(part), key_hash);
   return context_.arrivals->in_free_millisecond(key_hash, arrival_ns);
 }
 
@@ -265,8 +228,8 @@ void Batch::note_unstored(const Field& field) {
 bool Batch::may_share_key(const Series& series) const {
   if (series.regulars.count > 0 || series.has_hidden_tag) return true;
   if (series.is_in_key) return false;
-  const Cells cells = rows_[partitions_[last_partition_].rows.last].cells;
-  const auto filled = std::span(cells_).subspan(cells.first, cells.count);
+  const Cells cells = store_.rows[store_.partitions[last_partition_].rows.last].cells;
+  const auto filled = std::span(store_.cells).subspan(cells.first, cells.count);
   const auto is_empty = [&](ColumnId id) { return std::ranges::find(filled, id, &Cell::column) == filled.end(); };
   return series.statics.count > 0 || std::ranges::any_of(series.table->layout.texts, is_empty);
 }
@@ -274,33 +237,73 @@ bool Batch::may_share_key(const Series& series) const {
 Batch::Cells Batch::keep_static_tags(const Point& point, const Series& series) {
   std::vector<Cell> tags;
   for (uint32_t i = 0; !series.is_in_key && i < series.statics.count; ++i)
-    tags.push_back(cells_[series.statics.first + i]);
-  for (const Cell& member : std::span(cells_).subspan(static_fields_.first, static_fields_.count))
+    tags.push_back(store_.cells[series.statics.first + i]);
+  for (const Cell& member : std::span(store_.cells).subspan(static_fields_.first, static_fields_.count))
     if (point.series.empty() && is_label(*series.table->layout.table->find(member.column))) tags.push_back(member);
-  return keep(tags);
+  return store_.keep(tags);
 }
 
 // For the point that was just added, whose key may not hold its whole series. A point that sets `nanos` itself keeps its row.
 void Batch::note_contested(const Destination& to, const Point& point, const Series& series) {
   const Layout& layout = series.table->layout;
-  const uint32_t row = partitions_[last_partition_].rows.last;
-  if (!layout.ends_with_nanos || key_.back().at != kNone || rows_[row].as_written.size > 0) return;
+  const uint32_t row = store_.partitions[last_partition_].rows.last;
+  if (!layout.ends_with_nanos || key_.back().at != kNone || store_.rows[row].as_written.size > 0) return;
   if (!point.time_ns && to.is_only_point) return;
+  using Labels = BatchCollisions::Labels;
   const Labels labels = point.series.empty()                     ? Labels::members
                         : to.table.empty() || layout.is_standard ? Labels::own_tags
                                                                  : Labels::all_tags;
   const Cells static_tags = keep_static_tags(point, series);
   uint64_t origin = series.origin + unstored_;
-  for (const Cell& tag : std::span(cells_).subspan(static_tags.first, static_tags.count))
-    origin += hash64(view(tag.value), tag.column.raw);
-  contested_.push_back({row, last_partition_, series.regulars.count, static_tags, labels, origin});
-  other_bytes_ += kContestedBytes;
+  for (const Cell& tag : std::span(store_.cells).subspan(static_tags.first, static_tags.count))
+    origin += hash64(store_.view(tag.value), tag.column.raw);
+  collisions_.contest({row, last_partition_, series.regulars.count, static_tags, labels, origin});
+}
+
+// For the point that was just added. Only in a key that ends with the time are the rows of a series neighbours.
+void Batch::note_possible_repeat(const Series& series, const Destination& to, bool has_time) {
+  const Layout& layout = series.table->layout;
+  if (layout.time == nullptr || layout.time->kind != ColumnKind::clustering) return;
+  const uint32_t row = store_.partitions[last_partition_].rows.last;
+  if (static_fields_.count > 0 || store_.rows[row].cells.count == series.regulars.count) return;
+  BatchRepeats::PossibleRepeat point{
+      row, last_partition_, series.regulars.count, store_.rows[row].position, to.may_be_outdated, has_time};
+  if (!has_time && to.was_delivered) {
+    point.found = BatchRepeats::Likeness::same;
+    repeats_.add(point);
+    return;
+  }
+  if (has_time) {
+    point.contested = collisions_.labels_if_contested(row);
+    repeats_.add(point);
+    return;
+  }
+  const Table& table = *layout.table;
+  if (layout.key_index(*layout.time) + (layout.ends_with_nanos ? 2 : 1) != layout.keys.size()) return;
+  components_.clear();
+  for (size_t i = table.partition_key.size(); i < layout.key_index(*layout.time); ++i) {
+    if (key_[i].at == kNone) return;
+    components_.push_back(store_.view(key_[i]));
+  }
+  point.series = store_.keep(make_position(table, components_));
+  repeats_.add(point);
+}
+
+// For the point that was just added. False: it is rejected after all.
+bool Batch::check_own_time(const Destination& to, int64_t arrival_ns) {
+  if (collisions_.watch(last_partition_, to, arrival_ns)) return true;
+  Partition& partition = store_.partitions[last_partition_];
+  repeats_.forget_last(partition.rows.last);
+  store_.reject_row(
+      partition, partition.rows.last,
+      with_advice(Errc::invalid, "an earlier object of the message has the same key and time", kSameRowAdvice));
+  return false;
 }
 
 Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
   const uint64_t hash = hash64(point.series) ^ (to.topic.empty() ? 0 : hash64(to.topic, hash64(to.key_values)));
   uint32_t& slot = series_index_.slot(series_, hash, [&](const Series& known) {
-    return known.text == point.series && known.topic == to.topic && view(known.key_values) == to.key_values;
+    return known.text == point.series && known.topic == to.topic && store_.view(known.key_values) == to.key_values;
   });
   if (slot != kNone && series_[slot].is_complete) return slot;
   Series series{hash, to.topic, point.series};
@@ -309,11 +312,11 @@ Result<uint32_t> Batch::series_of(const Destination& to, const Point& point) {
   for (const Tag& tag : series_parser_.tags())
     if (std::ranges::find(to.tags, tag.name, &Tag::name) == to.tags.end())
       series.origin += hash_of(tag.name, tag.value);
-  series.key_values = keep(to.key_values);
+  series.key_values = store_.keep(to.key_values);
   series.first_key = static_cast<uint32_t>(keys_.size());
   for (const Slice slice : key_) keys_.push_back(slice);
-  series.regulars = keep(regulars_);
-  series.statics = keep(statics_);
+  series.regulars = store_.keep(regulars_);
+  series.statics = store_.keep(statics_);
   if (slot == kNone) {
     slot = static_cast<uint32_t>(series_.size());
     series_.emplace_back();
@@ -342,20 +345,20 @@ Status Batch::take_tags(const Destination& to, Series& series) {
     if (layout.keys[i].source != KeySource::series || key_[i].at != kNone) continue;
     scratch_.clear();
     append_series_key(tags, scratch_);
-    key_[i] = keep(scratch_);
+    key_[i] = store_.keep(scratch_);
     series.is_in_key = true;
   }
   series.table = &use;
-  series.is_complete = missing_.empty();
+  series.is_complete = columns_.missing.empty();
   return {};
 }
 
-Batch::TableUse& Batch::table_of(const Destination& to, std::string_view measurement) {
+TableUse& Batch::table_of(const Destination& to, std::string_view measurement) {
   const bool is_measured = to.table.empty();
   const std::string_view name = is_measured ? measurement : to.table;
   const auto matches = [&](const TableUse& use) { return use.measurement == name && use.keyspace == to.keyspace; };
   if (last_table_ != nullptr && matches(*last_table_)) return *last_table_;
-  if (const auto known = std::ranges::find_if(tables_, matches); known != tables_.end())
+  if (const auto known = std::ranges::find_if(store_.tables, matches); known != store_.tables.end())
     return *(last_table_ = &*known);
   return *(last_table_ = &open_table(to.keyspace, name, is_measured));
 }
@@ -368,17 +371,18 @@ Layout Batch::layout_of(TableRef table) {
   return layout;
 }
 
-Batch::TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
+TableUse& Batch::open_table(std::string_view keyspace, std::string_view name, bool is_measured) {
   const std::string in_cql = is_measured ? table_name(name) : std::string(name);
   const TableRef existing = schema().table(keyspace, in_cql);
-  TableUse& use = tables_.emplace_back(layout_of(existing ? existing : standard_table(std::string(keyspace), in_cql)));
-  use.index = static_cast<uint32_t>(tables_.size() - 1);
+  TableUse& use =
+      store_.tables.emplace_back(layout_of(existing ? existing : standard_table(std::string(keyspace), in_cql)));
+  use.index = static_cast<uint32_t>(store_.tables.size() - 1);
   use.keyspace = keyspace;
   use.measurement = name;
   use.needs = {use.layout.table, !existing};
   if (is_measured) use.usable = check_name(name, "measurement");
   if (use.usable) use.usable = check_usable(schema(), *context_.who, *use.layout.table, !existing, is_measured);
-  other_bytes_ += kTableBytes + name.size();
+  store_.other_bytes += kTableBytes + name.size();
   return use;
 }
 
@@ -391,7 +395,7 @@ Status Batch::place_name(TableUse& use, std::string_view name, size_t place, boo
     return {};
   }
   TRY_STATUS(check_name(name, is_tag ? "tag" : "field"));
-  if (place >= names.size()) other_bytes_ += (place + 1 - names.size()) * (kNameBytes + name.size());
+  if (place >= names.size()) store_.other_bytes += (place + 1 - names.size()) * (kNameBytes + name.size());
   names.resize(std::max(names.size(), place + 1));
   const std::string column = use.layout.column_name(name, is_tag);
   TableUse::Name& placed = names[place] = {std::string(name), use.layout.table->find(column)};
@@ -411,14 +415,14 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
   const Value& value = field.value;
   if (names[place].is_outranked) [[unlikely]]
     return take_with_siblings(use, to, field, names[place]);
-  Slice kept = keep_unconverted(value, column->type->kind, is_tag);
+  Slice kept = store_.keep_unconverted(value, column->type->kind, is_tag);
   if (kept.at == kNone) {
     if (is_missing_value(value, *column->type)) return {};
     if (!is_tag && is_number_in_text(*column, to, field)) return take_with_siblings(use, to, field, names[place]);
     Result<Bytes> bytes = convert(value, *column);
     if (!bytes && !is_tag && may_have_siblings(*column)) return take_with_siblings(use, to, field, names[place]);
     if (!bytes) return fail(std::move(bytes).error());
-    kept = keep(*bytes);
+    kept = store_.keep(*bytes);
   }
   if (column->kind == ColumnKind::partition_key || column->kind == ColumnKind::clustering) {
     key_[use.layout.key_index(*column)] = kept;
@@ -426,7 +430,7 @@ Status Batch::take(TableUse& use, const Destination& to, const Field& field, siz
     return {};
   }
   if (context_.guardrails != nullptr) [[unlikely]]
-    TRY_STATUS(check_value_size(*column, kept.size));
+    TRY_STATUS(context_.check_value_size(*column, kept.size));
   (column->kind == ColumnKind::regular ? regulars_ : statics_).push_back({column->id, kept});
   return {};
 }
@@ -446,30 +450,7 @@ Status Batch::take_unknown(TableUse& use, const Destination& to, const Field& fi
   const TypeKind type = to.charts_states ? natural_type_with_states(field.value) : natural_type(field.value);
   NeededColumn needed{layout.column_name(field.name, is_tag), is_tag ? TypeKind::text : type, is_tag && is_per_series};
   if (!is_tag && !can_add_column(*layout.table, needed.name, type)) return take_with_siblings(use, to, field, name);
-  TRY_STATUS(check_planned(use, needed, field.value));
-  missing_.push_back(std::move(needed));
-  return {};
-}
-
-// Checks a value against a column that does not exist yet, so that a point which will be rejected adds none. An earlier request for the
-// column decides its type.
-Status Batch::check_planned(const TableUse& use, const NeededColumn& needed, const Value& value) const {
-  TypeKind type = needed.type;
-  for (const std::vector<NeededColumn>* earlier : {&missing_, &use.needs.columns}) {
-    const auto found = std::ranges::find(*earlier, needed.name, &NeededColumn::name);
-    if (found != earlier->end() && found->is_static == needed.is_static) type = found->type;
-  }
-  const Column column{.name = needed.name, .type = native_type(type), .kind = ColumnKind::regular};
-  if (!needed.is_static && needed.type != TypeKind::text && reading_type(value, false))
-    return {};  // it fits, or gets a sibling
-  if (is_missing_value(value, *column.type)) return {};
-  TRY(const Bytes bytes, convert(value, column));
-  return context_.guardrails == nullptr ? Status{} : check_value_size(column, bytes.size());
-}
-
-Status Batch::check_value_size(const Column& column, size_t bytes) const {
-  std::vector<std::string> warnings;  // neither protocol can return them
-  return context_.guardrails->check(Guardrail::column_value_size, bytes, column.name, warnings);
+  return columns_.plan_missing(use, std::move(needed), field.value);
 }
 
 // The checks of add_row(), for a point that first needs columns.
@@ -482,24 +463,9 @@ Status Batch::check_key(const Layout& layout) {
   return append_partition_key(*layout.table, components_, scratch_);
 }
 
-Status Batch::record_needs(TableUse& use) {
-  const std::string name = full_name(*use.layout.table);
-  if (const auto refused = context_.refusals->find(name); refused != context_.refusals->end()) {
-    const std::string what = use.needs.is_missing ? "cannot create the table "
-                                                  : "cannot add the column " + excerpt(missing_.front().name) + " to ";
-    return fail(refused->second.code, what + name + ": " + refused->second.detail, refused->second.payload);
-  }
-  const size_t before = use.needs.columns.size();
-  TRY_STATUS(use.needs.add(missing_));
-  for (size_t i = before; i < use.needs.columns.size(); ++i)
-    other_bytes_ += kNameBytes + use.needs.columns[i].name.size();
-  other_bytes_ += kCopies * sizeof(Row);
-  return {};
-}
-
 std::vector<TableNeeds> Batch::needs() const {
   std::vector<TableNeeds> all;
-  for (const TableUse& use : tables_)
+  for (const TableUse& use : store_.tables)
     if (!use.needs.columns.empty()) all.push_back(use.needs);
   return all;
 }
@@ -511,7 +477,7 @@ Status Batch::gather_key(const Layout& layout, size_t begin, size_t end, const R
   for (size_t i = begin; i < end; ++i) {
     const KeySource source = layout.keys[i].source;
     if (key_[i].at != kNone)
-      components_.push_back(view(key_[i]));
+      components_.push_back(store_.view(key_[i]));
     else if (source == KeySource::time)
       components_.push_back(time.time());
     else if (source == KeySource::nanos || source == KeySource::day)
@@ -529,24 +495,14 @@ Result<uint32_t> Batch::partition_of(TableUse& use, const RowTime& time) {
   TRY_STATUS(gather_key(use.layout, 0, table.partition_key.size(), time));
   scratch_.clear();
   TRY_STATUS(append_partition_key(table, components_, scratch_));
-  const size_t known = partitions_.size();
-  const uint32_t bytes_before = kept_bytes_, index = find_partition(use, token_of(scratch_), keep(scratch_));
+  const size_t known = store_.partitions.size();
+  const uint32_t bytes_before = store_.kept_bytes,
+                 index = store_.find_partition(use, token_of(scratch_), store_.keep(scratch_));
   if (index < known)
-    kept_bytes_ = bytes_before;
+    store_.kept_bytes = bytes_before;
   else
-    other_bytes_ += kMutationOverheadBytes;
+    store_.other_bytes += kMutationOverheadBytes;
   return index;
-}
-
-uint32_t Batch::find_partition(TableUse& use, Token token, Slice key) {
-  const auto hash = static_cast<uint64_t>(token.raw);
-  uint32_t& slot = partition_index_.slot(partitions_, hash, [&](const Partition& known) {
-    return known.table->layout.table == use.layout.table && view(known.key) == view(key);
-  });
-  if (slot != kNone) return slot;
-  slot = static_cast<uint32_t>(partitions_.size());
-  partitions_.emplace_back() = {hash, &use, key};
-  return slot;
 }
 
 Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
@@ -558,8 +514,8 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
   scratch_.clear();
   append_position(table, components_, scratch_);
   Row row{.source = source, .time_ns = time_ns};
-  if (layout.has_named_clustering) row.as_written = keep(clustering_as_written(table, components_));
-  row.position = keep(scratch_);
+  if (layout.has_named_clustering) row.as_written = store_.keep(clustering_as_written(table, components_));
+  row.position = store_.keep(scratch_);
 
   uint32_t index = series.partition;
   if (index == kNone || fields_name_key_) {
@@ -567,15 +523,15 @@ Status Batch::add_row(uint32_t series_index, int64_t time_ns, uint32_t source) {
     if (!fields_name_key_ && !layout.has_day) series.partition = index;
   }
   last_partition_ = index;
-  Partition& partition = partitions_[index];
+  Partition& partition = store_.partitions[index];
   if (layout.time != nullptr && layout.time->kind == ColumnKind::regular)  // first, so that a field of its name wins
-    regulars_.insert(regulars_.begin(), {layout.time->id, keep(time.time())});
-  row.cells = keep(regulars_);
-  link_point(*series.table, partition, row);
+    regulars_.insert(regulars_.begin(), {layout.time->id, store_.keep(time.time())});
+  row.cells = store_.keep(regulars_);
+  store_.link_point(*series.table, partition, row);
   if (std::exchange(partition.tagged_by, series_index) != series_index && series.statics.count > 0)
-    link(partition.statics, {.cells = series.statics});
-  static_fields_ = keep(statics_);
-  if (static_fields_.count > 0) link(partition.statics, {.cells = static_fields_});
+    store_.link(partition.statics, {.cells = series.statics});
+  static_fields_ = store_.keep(statics_);
+  if (static_fields_.count > 0) store_.link(partition.statics, {.cells = static_fields_});
   return {};
 }
 

@@ -1,11 +1,7 @@
-// The part of Batch that turns its rows into reading blocks. A first pass finds the partitions that fit and their columns.
-//
-// Always holds
-//   - a partition goes into blocks whole or not at all, and is at most one series of each block
-//   - the blocks hold the same rows as the mutations that next() would have made
-#include <algorithm>
+// A first pass finds the partitions that fit and their columns, and a second one fills the blocks.
+#include "core/features/ingest/batch_blocks.h"
 
-#include "core/features/ingest/batch.h"
+#include <algorithm>
 
 namespace ringlet::ingest {
 namespace {
@@ -50,23 +46,29 @@ void trim_block(ReadingBlock& block) {
 
 }  // namespace
 
-std::span<ReadingBlock> Batch::take_blocks(Timestamp at, Seconds now, const std::optional<History>& history,
-                                           std::span<const TableId> excluded) {
-  for (TableUse& use : tables_)
-    use.blocks.is_wanted = use.layout.ends_with_time && std::ranges::count(excluded, use.layout.table->id) == 0;
-  for (Partition& partition : partitions_)
-    partition.fits_block = partition.fits_block && partition.table->blocks.is_wanted && plan_blocks(partition);
-  for (TableUse& use : tables_) {
-    BlockPlan& plan = use.blocks;
+void BatchBlocks::clear() {
+  plans_.clear();
+  blocks_.resize(std::min<size_t>(blocks_.size(), 1));
+  used_blocks_ = 0;
+}
+
+std::span<ReadingBlock> BatchBlocks::take(Timestamp at, Seconds now, const std::optional<History>& history,
+                                          std::span<const TableId> excluded) {
+  plans_.resize(store_.tables.size());
+  for (TableUse& use : store_.tables)
+    plans_[use.index].is_wanted = use.layout.ends_with_time && std::ranges::count(excluded, use.layout.table->id) == 0;
+  for (Partition& partition : store_.partitions)
+    partition.fits_block = partition.fits_block && plans_[partition.table->index].is_wanted && plan_blocks(partition);
+  for (TableUse& use : store_.tables) {
+    BlockPlan& plan = plans_[use.index];
     plan.is_wanted = plan.columns.size() <= kReadingFieldsMax &&
                      plan.rows * plan.columns.size() <= kWordsPerCellMax * plan.cells + kSparseWordsMax;
   }
-  for (Partition& partition : partitions_) {
-    if (!partition.fits_block || !partition.table->blocks.is_wanted) continue;
-    BytesView statics = statics_of(partition);
+  for (Partition& partition : store_.partitions) {
+    if (!partition.fits_block || !plans_[partition.table->index].is_wanted) continue;
+    BytesView statics = store_.statics_of(partition);
     if (statics.size() > kBlockStaticBytesMax) continue;
-    list_rows(partition);
-    for (next_row_ = 0; next_row_ < order_.size(); statics = {})
+    for (order_.begin(partition); !order_.is_done(); statics = {})
       add_series(partition, statics, history, block_with_room(*partition.table, at, now));
     partition.rows = {};
   }
@@ -79,17 +81,17 @@ std::span<ReadingBlock> Batch::take_blocks(Timestamp at, Seconds now, const std:
 }
 
 // Adds the partition's columns to the plan of its table. False: a block cannot hold it.
-bool Batch::plan_blocks(const Partition& partition) {
+bool BatchBlocks::plan_blocks(const Partition& partition) {
   if (partition.rows.first == kNone) return false;
-  BlockPlan& plan = partition.table->blocks;
+  BlockPlan& plan = plans_[partition.table->index];
   const Layout& layout = partition.table->layout;
-  const BytesView head = layout.head_of(view(rows_[partition.rows.first].position));
-  for (uint32_t at = partition.rows.first; at != kNone; at = rows_[at].next) {
-    const Row& row = rows_[at];
-    if (layout.epoch_position.empty() && (row.as_written.size > 0 || layout.head_of(view(row.position)) != head))
+  const BytesView head = layout.head_of(store_.view(store_.rows[partition.rows.first].position));
+  for (uint32_t at = partition.rows.first; at != kNone; at = store_.rows[at].next) {
+    const Row& row = store_.rows[at];
+    if (layout.epoch_position.empty() && (row.as_written.size > 0 || layout.head_of(store_.view(row.position)) != head))
       return false;
     for (uint32_t i = 0; i < row.cells.count; ++i) {
-      const Cell& cell = cells_[row.cells.first + i];
+      const Cell& cell = store_.cells[row.cells.first + i];
       if (cell.value.size > kReadingValueBytesMax) return false;
       const auto place = plan.columns.begin() + static_cast<ptrdiff_t>(place_of(plan.columns, cell.column, i));
       if (place == plan.columns.end() || *place != cell.column) plan.columns.insert(place, cell.column);
@@ -101,8 +103,8 @@ bool Batch::plan_blocks(const Partition& partition) {
 }
 
 // Until trim_block(), the columns of a block have as many rows as it may get.
-ReadingBlock& Batch::block_with_room(TableUse& use, Timestamp at, Seconds now) {
-  BlockPlan& plan = use.blocks;
+ReadingBlock& BatchBlocks::block_with_room(TableUse& use, Timestamp at, Seconds now) {
+  BlockPlan& plan = plans_[use.index];
   if (plan.open != kNone) {
     ReadingBlock& open = blocks_[plan.open];
     if (used_rows(open) < open.rows() && open.names.size() + open.texts.size() < kBlockTextBytesGoal) return open;
@@ -132,34 +134,35 @@ ReadingBlock& Batch::block_with_room(TableUse& use, Timestamp at, Seconds now) {
   return block;
 }
 
-// Moves the rows from next_row_ on into the block, as far as they fit.
-void Batch::add_series(const Partition& partition, BytesView statics, const std::optional<History>& history,
-                       ReadingBlock& block) {
+// Moves the partition's next rows into the block, as far as they fit.
+void BatchBlocks::add_series(const Partition& partition, BytesView statics, const std::optional<History>& history,
+                             ReadingBlock& block) {
   const TableUse& use = *partition.table;
   const size_t first = used_rows(block);
-  const BytesView head = partition.tags.at == kNone ? use.layout.head_of(view(rows_[order_.front()].position))
-                                                    : view({partition.tags.at - 1, 1});
+  const BytesView head = partition.tags.at == kNone
+                             ? use.layout.head_of(store_.view(store_.rows[order_.all().front()].position))
+                             : store_.view({partition.tags.at - 1, 1});
   const uint64_t tail_mask = (uint64_t{1} << (8 * block.tail_bytes)) - 1;
-  if (history) block.series_at.push_back(timestamp_of(order_, *use.layout.table, *history, block.at));
+  if (history) block.series_at.push_back(order_.timestamp_of(order_.all(), *use.layout.table, *history, block.at));
   size_t row = first;
   do {
-    const std::span<const uint32_t> merged = take_same_position(partition);
-    const char* const time = bytes_.data() + rows_[merged.front()].position.at + head.size();
+    const std::span<const uint32_t> merged = order_.take_same_position(partition);
+    const char* const time = store_.bytes.data() + store_.rows[merged.front()].position.at + head.size();
     block.times[row] = load_big<uint64_t>(time);
     block.tails[row] = load_big<uint64_t>(time + block.tail_bytes) & tail_mask;
-    if (history) block.row_at.push_back(timestamp_of(merged, *use.layout.table, *history, block.at));
+    if (history) block.row_at.push_back(order_.timestamp_of(merged, *use.layout.table, *history, block.at));
     for (size_t point = merged.size(); point-- > 0;) {  // backwards, because the last value of a column wins
-      const Cells cells = rows_[merged[point]].cells;
+      const Cells cells = store_.rows[merged[point]].cells;
       for (uint32_t i = cells.count; i-- > 0;) {
-        const Cell& cell = cells_[cells.first + i];
-        ReadingBlock::Field& field = block.fields[place_of(use.blocks.columns, cell.column, i)];
+        const Cell& cell = store_.cells[cells.first + i];
+        ReadingBlock::Field& field = block.fields[place_of(plans_[use.index].columns, cell.column, i)];
         if (std::exchange(field.absent[row], 0) == 1)
-          field.words[row] = field.width == 0 ? block.add_text(view(cell.value)) : word_of(view(cell.value));
+          field.words[row] =
+              field.width == 0 ? block.add_text(store_.view(cell.value)) : word_of(store_.view(cell.value));
       }
     }
-  } while (++row < block.rows() && next_row_ < order_.size() &&
-           block.names.size() + block.texts.size() < kBlockTextBytesGoal);
-  block.add_series(Token{static_cast<int64_t>(partition.hash)}, view(partition.key), head, statics,
+  } while (++row < block.rows() && !order_.is_done() && block.names.size() + block.texts.size() < kBlockTextBytesGoal);
+  block.add_series(Token{static_cast<int64_t>(partition.hash)}, store_.view(partition.key), head, statics,
                    static_cast<uint32_t>(row - first));
 }
 

@@ -43,30 +43,30 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
   if (entry == nullptr || entry->key_bytes == 0) return false;
   SeriesCache::Target& target = cache.target(*entry);
   if (std::exchange(target.batch, cache.batch()) != cache.batch()) target.use = table_of(to, target.measurement).index;
-  TableUse& use = tables_[target.use];
+  TableUse& use = store_.tables[target.use];
   if (!use.usable || !is_plain_time(use.layout, to, point, entry->is_in_key)) return false;
 
-  const uint32_t bytes_before = kept_bytes_, first_cell = static_cast<uint32_t>(cells_.size());
+  const uint32_t bytes_before = store_.kept_bytes, first_cell = static_cast<uint32_t>(store_.cells.size());
   if (!take_plain_fields(use, to, point)) [[unlikely]] {
-    kept_bytes_ = bytes_before;
-    cells_.resize(first_cell);
+    store_.kept_bytes = bytes_before;
+    store_.cells.resize(first_cell);
     return false;
   }
   if (std::exchange(entry->batch, cache.batch()) != cache.batch()) {
-    const Slice name = keep(cache.name(*entry));
-    entry->partition = find_partition(use, entry->token, {name.at, entry->key_bytes});
-    partitions_[entry->partition].tags = {name.at + entry->key_bytes + 1, name.size - entry->key_bytes - 1};
+    const Slice name = store_.keep(cache.name(*entry));
+    entry->partition = store_.find_partition(use, entry->token, {name.at, entry->key_bytes});
+    store_.partitions[entry->partition].tags = {name.at + entry->key_bytes + 1, name.size - entry->key_bytes - 1};
   }
   table_ = use.layout.table.get();
   last_partition_ = entry->partition;
   const int64_t time_ns = point.time_ns.value_or(arrival_ns);
-  const Slice position = make_room(use.layout.epoch_position.size());
-  use.layout.store_time_position(time_ns, bytes_.data() + position.at);
-  link_point(use, partitions_[entry->partition],
-             {.position = position,
-              .cells = {first_cell, static_cast<uint32_t>(cells_.size()) - first_cell},
-              .source = source,
-              .time_ns = time_ns});
+  const Slice position = store_.make_room(use.layout.epoch_position.size());
+  use.layout.store_time_position(time_ns, store_.bytes.data() + position.at);
+  store_.link_point(use, store_.partitions[entry->partition],
+                    {.position = position,
+                     .cells = {first_cell, static_cast<uint32_t>(store_.cells.size()) - first_cell},
+                     .source = source,
+                     .time_ns = time_ns});
   return true;
 }
 
@@ -78,7 +78,7 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
     if (column == nullptr || column->kind != ColumnKind::regular) return false;
     if (to.sets_by_topic(field.name)) return false;
     const bool is_outranked = use.field_names[i].is_outranked;
-    Slice kept = is_outranked ? Slice{} : keep_unconverted(field.value, column->type->kind, false);
+    Slice kept = is_outranked ? Slice{} : store_.keep_unconverted(field.value, column->type->kind, false);
     if (kept.at == kNone) [[unlikely]] {
       if (is_outranked || is_number_in_text(*column, to, field)) {
         if (!take_plain_with_siblings(use, to, point, i)) return false;
@@ -86,9 +86,9 @@ bool Batch::add_plain(const Destination& to, const Point& point, int64_t arrival
       }
       const Result<Bytes> bytes = convert(field.value, *column);
       if (!bytes || is_missing_value(field.value, *column->type)) return false;
-      kept = keep(*bytes);
+      kept = store_.keep(*bytes);
     }
-    cells_.emplace_back() = {column->id, kept};
+    store_.cells.emplace_back() = {column->id, kept};
   }
   return true;
 }
@@ -98,17 +98,18 @@ bool Batch::take_plain_with_siblings(TableUse& use, const Destination& to, const
   const TableUse::Name& name = use.field_names[place];
   if (!is_text(name.column->type->kind) && name.column->type->kind != TypeKind::boolean) return false;
   begin_point();
-  const size_t before = replacements_.size();
-  const bool is_taken = take_with_siblings(use, to, point.fields[place], name) && !regulars_.empty() && wanted_.empty();
-  const bool needs_read = replacements_.size() > before && (point.time_ns || !to.is_only_point);
-  replacements_.resize(before);
-  keep(regulars_);
+  const size_t before = store_.replacements.size();
+  const bool is_taken =
+      take_with_siblings(use, to, point.fields[place], name) && !regulars_.empty() && columns_.wanted.empty();
+  const bool needs_read = store_.replacements.size() > before && (point.time_ns || !to.is_only_point);
+  store_.replacements.resize(before);
+  store_.keep(regulars_);
   return is_taken && !needs_read;
 }
 
 // Null: the series is rejected or lacks columns.
 SeriesCache::Entry* Batch::learn_series(const Destination& to, const Point& point, uint64_t hash, BytesView text) {
-  const uint32_t bytes_before = kept_bytes_;
+  const uint32_t bytes_before = store_.kept_bytes;
   begin_point();
   Series series{hash, to.topic, point.series};
   SeriesCache::Entry* learned = nullptr;
@@ -118,14 +119,14 @@ SeriesCache::Entry* Batch::learn_series(const Destination& to, const Point& poin
       const size_t key_bytes = scratch_.size();
       entry.token = token_of(scratch_);
       scratch_ += series.table->layout.epoch_position.front();
-      append_statics(scratch_);
+      store_.append_statics(statics_, scratch_);
       if (text.size() + scratch_.size() <= SeriesCache::kEntryBytesMax)
         entry.key_bytes = static_cast<uint16_t>(key_bytes);
     }
     learned = &context_.series->insert(entry, to.keyspace, series.table->measurement, text,
                                        entry.key_bytes == 0 ? BytesView() : scratch_);
   }
-  kept_bytes_ = bytes_before;
+  store_.kept_bytes = bytes_before;
   return learned;
 }
 
@@ -138,7 +139,7 @@ bool Batch::make_plain_key(const Series& series) {
   for (size_t i = 0; i < key_.size(); ++i) {
     const bool is_set = key_[i].at != kNone;
     if (is_set != (i < layout.table->partition_key.size())) return false;
-    if (is_set) components_.push_back(view(key_[i]));
+    if (is_set) components_.push_back(store_.view(key_[i]));
   }
   scratch_.clear();
   return append_partition_key(*layout.table, components_, scratch_).has_value();

@@ -1,52 +1,33 @@
-// The part of Batch that drops a point if it only repeats the newest one of its series, or an older one if its bridge has marked it as
-// a repeat. A replayed point with a time is dropped if its row was written or deleted, so that it undoes no correction. This decides only
-// about the replays that service/topic_memory.h does not know.
+// Compares a point with the earlier ones of its batch, and then with stored rows, until one of them decides.
+#include "core/features/ingest/batch_repeats.h"
+
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "core/data/keys.h"
-#include "core/features/ingest/batch.h"
+#include "core/features/ingest/limits.h"
 
 namespace ringlet::ingest {
 
-// For the point that was just added. Only in a key that ends with the time are the rows of a series neighbours.
-void Batch::note_possible_repeat(const Series& series, const Destination& to, bool has_time) {
-  const Layout& layout = series.table->layout;
-  if (layout.time == nullptr || layout.time->kind != ColumnKind::clustering) return;
-  const uint32_t row = partitions_[last_partition_].rows.last;
-  if (static_fields_.count > 0 || rows_[row].cells.count == series.regulars.count) return;
-  PossibleRepeat point{row, last_partition_, series.regulars.count, rows_[row].position, to.may_be_outdated, has_time};
-  if (!has_time && to.was_delivered) {
-    point.found = Likeness::same;
-    possible_repeats_.push_back(point);
-    return;
-  }
-  if (has_time) {
-    if (!contested_.empty() && contested_.back().row == row) point.contested = contested_.back().labels;
-    possible_repeats_.push_back(point);
-    return;
-  }
-  const Table& table = *layout.table;
-  if (layout.key_index(*layout.time) + (layout.ends_with_nanos ? 2 : 1) != layout.keys.size()) return;
-  components_.clear();
-  for (size_t i = table.partition_key.size(); i < layout.key_index(*layout.time); ++i) {
-    if (key_[i].at == kNone) return;
-    components_.push_back(view(key_[i]));
-  }
-  point.series = keep(make_position(table, components_));
-  possible_repeats_.push_back(point);
+void BatchRepeats::clear() {
+  possible_.clear();
+  dropped_.clear();
+}
+
+void BatchRepeats::forget_last(uint32_t row) {
+  if (!possible_.empty() && possible_.back().row == row) possible_.pop_back();
 }
 
 // Another row is about the same thing if it has the point's tags and any of its fields. Several topics may fill one partition.
-Batch::Likeness Batch::likeness(const PossibleRepeat& point, const std::map<ColumnId, BytesView>& other) const {
-  const Table& table = *partitions_[point.partition].table->layout.table;
-  const Cells cells = rows_[point.row].cells;
+BatchRepeats::Likeness BatchRepeats::likeness(const PossibleRepeat& point,
+                                              const std::map<ColumnId, BytesView>& other) const {
+  const Table& table = *store_.partitions[point.partition].table->layout.table;
+  const Cells cells = store_.rows[point.row].cells;
   bool shares_field = false, is_same = true;
   for (uint32_t i = 0; i < cells.count; ++i) {
-    const Cell& cell = cells_[cells.first + i];
+    const Cell& cell = store_.cells[cells.first + i];
     const auto found = other.find(cell.column);
-    const bool is_equal = found != other.end() && found->second == view(cell.value);
+    const bool is_equal = found != other.end() && found->second == store_.view(cell.value);
     if (!is_equal && (i < point.tags || (point.contested == Labels::members && is_label(*table.find(cell.column)))))
       return Likeness::unrelated;
     shares_field |= i >= point.tags && found != other.end();
@@ -56,27 +37,29 @@ Batch::Likeness Batch::likeness(const PossibleRepeat& point, const std::map<Colu
   return is_same || point.has_time ? Likeness::same : Likeness::different;
 }
 
-std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
-  PossibleRepeat& point = possible_repeats_[index];
+std::optional<BatchRepeats::EarlierRows> BatchRepeats::check(size_t index) {
+  PossibleRepeat& point = possible_[index];
   if (point.is_decided()) return std::nullopt;
-  const Partition& partition = partitions_[point.partition];
+  const Partition& partition = store_.partitions[point.partition];
   std::vector<uint32_t> earlier;
-  for (uint32_t row = partition.rows.first; row != point.row; row = rows_[row].next)
-    if (view(rows_[row].position).starts_with(view(point.series)) &&
-        !(point.has_time && rows_[row].source == rows_[point.row].source))
+  for (uint32_t row = partition.rows.first; row != point.row; row = store_.rows[row].next)
+    if (store_.view(store_.rows[row].position).starts_with(store_.view(point.series)) &&
+        !(point.has_time && store_.rows[row].source == store_.rows[point.row].source))
       earlier.push_back(row);
   for (; !earlier.empty(); earlier.pop_back()) {
     std::map<ColumnId, BytesView> values;
-    const Cells cells = rows_[earlier.back()].cells;
-    for (const Cell& cell : std::span(cells_).subspan(cells.first, cells.count)) values[cell.column] = view(cell.value);
+    const Cells cells = store_.rows[earlier.back()].cells;
+    for (const Cell& cell : std::span(store_.cells).subspan(cells.first, cells.count))
+      values[cell.column] = store_.view(cell.value);
     point.found = likeness(point, values);
     if (point.is_decided()) return std::nullopt;
   }
   const Layout& layout = partition.table->layout;
-  const Bytes series(view(point.series)), position(view(rows_[point.row].position));
+  const Bytes series(store_.view(point.series)), position(store_.view(store_.rows[point.row].position));
   EarlierRows rows{.table = layout.table,
                    .rows_max = point.may_be_outdated || point.has_time ? kOutdatedRowsReadMax : kRepeatRowsReadMax};
-  append_partition_prefix(Token{static_cast<int64_t>(partition.hash)}, view(partition.key), rows.range.first_prefix);
+  append_partition_prefix(Token{static_cast<int64_t>(partition.hash)}, store_.view(partition.key),
+                          rows.range.first_prefix);
   rows.range.one_partition = true;
   rows.range.static_row = false;
   if (point.has_time) {
@@ -91,18 +74,18 @@ std::optional<Batch::EarlierRows> Batch::check_repeat(size_t index) {
 }
 
 // A reading that has expired or was deleted still shows that its repetition is not new.
-bool Batch::compare_repeat(size_t index, const Fragment& stored) {
-  PossibleRepeat& point = possible_repeats_[index];
+bool BatchRepeats::compare(size_t index, const Fragment& stored) {
+  PossibleRepeat& point = possible_[index];
   if (stored.kind != Fragment::Kind::row) {
     // The deletion of a partition or a range may reach beyond its own time, where readings are new.
     const Deletion& deletion = stored.kind == Fragment::Kind::marker ? stored.after : stored.deletion;
-    if (point.has_time && !deletion.none() && deletion.covers(Timestamp{rows_[point.row].time_ns / 1000}))
+    if (point.has_time && !deletion.none() && deletion.covers(Timestamp{store_.rows[point.row].time_ns / 1000}))
       point.found = Likeness::same;
     return point.is_decided();
   }
   if (point.contested) {
-    const Table& table = *partitions_[point.partition].table->layout.table;
-    const auto theirs = nanos_of(table, stored.position), ours = nanos_of(table, view(point.series));
+    const Table& table = *store_.partitions[point.partition].table->layout.table;
+    const auto theirs = nanos_of(table, stored.position), ours = nanos_of(table, store_.view(point.series));
     if (!theirs || !ours || *theirs % kNanosPerMilli != *ours % kNanosPerMilli) return false;
   }
   std::map<ColumnId, BytesView> values;
@@ -115,24 +98,24 @@ bool Batch::compare_repeat(size_t index, const Fragment& stored) {
 }
 
 // Points without a time are dropped only if their whole message repeats.
-void Batch::drop_repeats() {
+void BatchRepeats::drop() {
   std::map<uint32_t, size_t> new_points;  // by message
-  for (const Partition& partition : partitions_)
-    for (uint32_t row = partition.rows.first; row != kNone; row = rows_[row].next) ++new_points[rows_[row].source];
-  for (const PossibleRepeat& point : possible_repeats_)
-    if (point.found == Likeness::same) --new_points[rows_[point.row].source];
-  std::set<uint32_t> dropped;
-  for (const PossibleRepeat& point : possible_repeats_) {
-    const uint32_t source = rows_[point.row].source;
+  for (const Partition& partition : store_.partitions)
+    for (uint32_t row = partition.rows.first; row != kNone; row = store_.rows[row].next)
+      ++new_points[store_.rows[row].source];
+  for (const PossibleRepeat& point : possible_)
+    if (point.found == Likeness::same) --new_points[store_.rows[point.row].source];
+  std::set<uint32_t> removed;
+  for (const PossibleRepeat& point : possible_) {
+    const uint32_t source = store_.rows[point.row].source;
     if (new_points[source] == 0)
-      repeats_.push_back(source);
+      dropped_.push_back(source);
     else if (!point.has_time || point.found != Likeness::same)
       continue;
-    remove_row(partitions_[point.partition], point.row);
-    dropped.insert(point.row);
+    store_.remove_row(store_.partitions[point.partition], point.row);
+    removed.insert(point.row);
   }
-  std::erase_if(contested_, [&dropped](const Contested& point) { return dropped.contains(point.row); });
-  std::erase_if(watched_, [&dropped](const Watched& point) { return dropped.contains(point.row); });
+  collisions_.forget(removed);
 }
 
 }  // namespace ringlet::ingest

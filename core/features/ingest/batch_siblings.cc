@@ -9,7 +9,6 @@
 #include "core/features/ingest/advice.h"
 #include "core/features/ingest/batch.h"
 #include "core/features/ingest/schema/conversion.h"
-#include "core/query/authorization.h"
 
 namespace ringlet::ingest {
 namespace {
@@ -43,54 +42,28 @@ Status Batch::take_with_siblings(TableUse& use, const Destination& to, const Fie
     // Without a permission, the error remains a type conflict. Telegraf would repeat its batch for ever after a 403.
     Error conflict = conflict_of(field, name.column);
     if (!type || (name.column != nullptr && is_json_string(value))) return fail(std::move(conflict));
-    const Status planned = plan_sibling(use, to, field, *type, missing_);
+    const Status planned = columns_.plan_sibling(use, to, field, *type, columns_.missing);
     if (planned) return {};
     conflict.detail += planned.error().detail;
     return fail(std::move(conflict));
   }
-  if (type && !placement_.has_number && !is_identifier(field.name) && !plan_sibling(use, to, field, *type, wanted_) &&
-      !is_json_string(value))
-    note(Notice::numbers_as_text, use, name.column);
+  if (type && !placement_.has_number && !is_identifier(field.name) &&
+      !columns_.plan_sibling(use, to, field, *type, columns_.wanted) && !is_json_string(value))
+    store_.note(Notice::numbers_as_text, use, name.column);
   return keep_placement();
-}
-
-// The error's text continues that of a type conflict.
-Status Batch::plan_sibling(TableUse& use, const Destination& to, const Field& field, TypeKind type,
-                           std::vector<NeededColumn>& planned) {
-  if (to.unknown != UnknownNames::add)
-    return fail(Errc::invalid, ", or let the rule add a column for them with `--unknown-members add`");
-  const Table& table = *use.layout.table;
-  std::string name = use.layout.column_name(field.name, false);
-  if (!can_add_column(table, name, type)) name = series::sibling_name(name, *native_type(type));
-  if (!can_add_column(table, name, type)) return fail(Errc::invalid, "");
-  if (!use.alterable) {
-    const auto refused = context_.refusals->find(table.keyspace + "." + table.name);
-    use.alterable = refused != context_.refusals->end()
-                        ? Status(fail(refused->second))
-                        : need(schema(), *context_.who, Permission::alter, table_resource(table.keyspace, table.name));
-  }
-  if (const Status& allowed = *use.alterable; !allowed)
-    return fail(Errc::invalid, ", or add the " + to_cql(*native_type(type)) + " column " + excerpt(name) +
-                                   ", which this write could not: " + allowed.error().detail);
-  planned.push_back({std::move(name), type});
-  return {};
 }
 
 Status Batch::keep_placement() {
   if (context_.guardrails != nullptr)
-    for (const auto& [column, bytes] : placement_.cells) TRY_STATUS(check_value_size(*column, bytes.size()));
-  // A value is recognized by its offset in bytes_. The padding keeps an empty text from sharing that with a neighbour.
+    for (const auto& [column, bytes] : placement_.cells) TRY_STATUS(context_.check_value_size(*column, bytes.size()));
+  // A value is recognized by its offset in the batch's bytes. The padding keeps an empty text from sharing that with a neighbour.
   const size_t padding = placement_.replaced.empty() ? 0 : 1;
-  make_room(padding);
-  for (const auto& [column, bytes] : placement_.cells) regulars_.push_back({column->id, keep(bytes)});
-  make_room(padding);
-  for (const ColumnId column : placement_.replaced) replacements_.push_back({column, regulars_.back().value});
-  other_bytes_ += 2 * placement_.replaced.size() * (sizeof(Cell) + sizeof(ReplacedCell));
+  store_.make_room(padding);
+  for (const auto& [column, bytes] : placement_.cells) regulars_.push_back({column->id, store_.keep(bytes)});
+  store_.make_room(padding);
+  for (const ColumnId column : placement_.replaced) store_.replacements.push_back({column, regulars_.back().value});
+  store_.other_bytes += 2 * placement_.replaced.size() * (sizeof(Cell) + sizeof(ReplacedCell));
   return {};
-}
-
-std::span<const Batch::Cell> Batch::replaced_by(const Cell& cell) const {
-  return std::ranges::equal_range(replacements_, cell.value.at, {}, [](const Cell& one) { return one.value.at; });
 }
 
 }  // namespace ringlet::ingest

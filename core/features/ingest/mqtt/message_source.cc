@@ -155,7 +155,7 @@ void MessageSource::commit(const Batch& batch) {
   for (const Rejection& skipped : batch.skipped_members())
     if (Message& message = messages_[skipped.source]; message.skipped_members++ == 0)
       message.skip_reason = skipped.error.detail;
-  for (const uint32_t source : batch.repeats()) messages_[source].is_repeat = true;
+  for (const uint32_t source : batch.repeats().dropped()) messages_[source].is_repeat = true;
 }
 
 void MessageSource::open_table(const MqttRule& rule, const Schema& schema) {

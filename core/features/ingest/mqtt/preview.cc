@@ -76,12 +76,13 @@ Result<Preview::Row> previewed_row(const Schema& stored, const Table& table, con
 
 Result<Preview> preview_of(const Schema& stored, Batch& batch) {
   RecentOrigins origins;
-  for (const Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, FragmentPage(), origins);
+  for (const BatchCollisions::Lookup& lookup : batch.collisions().lookups())
+    batch.collisions().separate(lookup, FragmentPage(), origins);
   Preview preview{batch.points()};
-  for (Mutation mutation; batch.next(Timestamp{1}, Seconds{0}, mutation);)
+  for (Mutation mutation; batch.mutations().next(Timestamp{1}, Seconds{0}, mutation);)
     for (size_t i = 0; i < mutation.rows.size() && preview.rows.size() < kPreviewRowsMax; ++i) {
       TRY(preview.rows.emplace_back(),
-          previewed_row(stored, batch.table_of_last_mutation(), mutation, mutation.rows[i]));
+          previewed_row(stored, batch.mutations().table_of_last(), mutation, mutation.rows[i]));
     }
   for (const Rejection& member : batch.skipped_members()) preview.skipped.push_back(member.error.detail);
   return preview;

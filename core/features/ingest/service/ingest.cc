@@ -224,11 +224,11 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
     }
   }
   const Instant begun = clock.now();
-  if (batch->possible_repeats() > 0) co_await drop_repeats(*batch, writer.level, context);
+  if (batch->repeats().possible() > 0) co_await drop_repeats(*batch, writer.level, context);
   if (auto* const late = writer.protocol == Protocol::mqtt ? node_.find_service<LateReadings>() : nullptr)
     co_await late->add_batch(*batch, writer.is_queued);
   if (!writer.source.empty())
-    batch->visit_series(
+    batch->rows().visit_series(
         [&](const Table& table, uint64_t series) { mixed_series_.note(table, series, writer.source, begun); });
   Status written = co_await separate_and_write(*batch, writer, context);
   if (batch->needs_reads()) read_partitions_max_ = adapted_read_limit(read_partitions_max_, clock.now() - begun);
@@ -242,10 +242,10 @@ Task<Status> Ingest::store_batch(PointSource& source, const Writer& writer, Sche
   source.commit(*batch);
   count(*batch, writer.protocol);
   if (!writer.history) {  // an import reports its own conflicts
-    batch->compare_with_recent(recent_readings_);
+    batch->collisions().compare_with_recent(recent_readings_);
     for (const TableNotice& notice : batch->notices()) recent_notices_.note(notice, clock.now());
   }
-  for (const Batch::TableUse& use : batch->tables())
+  for (const TableUse& use : batch->tables())
     if (use.points > 0) names_.note(*use.layout.table, writer.database, use.measurement);
   spare_batch_ = std::move(batch);
   co_return Status{};
@@ -287,17 +287,17 @@ Task<void> Ingest::drop_repeats(Batch& batch, Consistency level, const RequestCo
   const RequestContext briefly{
       .clock = context.clock, .deadline = context.clock.now() + kForAllReplicas, .cancelled = &stopping_};
   bool asks_all = true;
-  for (size_t i = 0; i < batch.possible_repeats() && context.check(); ++i) {
-    const std::optional<Batch::EarlierRows> rows = batch.check_repeat(i);
+  for (size_t i = 0; i < batch.repeats().possible() && context.check(); ++i) {
+    const std::optional<BatchRepeats::EarlierRows> rows = batch.repeats().check(i);
     if (!rows) continue;
     if (asks_all) asks_all = (co_await compare_repeat(batch, i, *rows, Consistency::all, briefly)).has_value();
     if (!asks_all) std::ignore = co_await compare_repeat(batch, i, *rows, level, context);
   }
-  batch.drop_repeats();
+  batch.repeats().drop();
 }
 
-Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
-                                    const RequestContext& context) {
+Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const BatchRepeats::EarlierRows& rows,
+                                    Consistency level, const RequestContext& context) {
   constexpr uint32_t kRowsExpected = 4;
   const uint32_t factor = replication_factor(batch.schema().keyspace(rows.table->keyspace)->replication);
   CO_TRY(const auto read,
@@ -311,7 +311,7 @@ Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::Ear
     } else if (*step == Step::blocked) {
       compared = co_await read->stream().load(context);
     } else {
-      if (*step == Step::end || batch.compare_repeat(index, fragment)) break;
+      if (*step == Step::end || batch.repeats().compare(index, fragment)) break;
       ++seen;
     }
   }
@@ -321,9 +321,9 @@ Task<Status> Ingest::compare_repeat(Batch& batch, size_t index, const Batch::Ear
 
 // A batch claims all its keys at once, so two batches never wait for each other.
 Task<Status> Ingest::separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context) {
-  std::vector<Batch::Lookup> lookups = batch.lookups();
+  std::vector<BatchCollisions::Lookup> lookups = batch.collisions().lookups();
   std::vector<uint64_t> keys;
-  for (const Batch::Lookup& lookup : lookups) keys.insert(keys.end(), lookup.keys.begin(), lookup.keys.end());
+  for (const BatchCollisions::Lookup& lookup : lookups) keys.insert(keys.end(), lookup.keys.begin(), lookup.keys.end());
   while (std::ranges::any_of(keys, [this](uint64_t key) { return claimed_.contains(key); }))
     if (!co_await released_.wait_until(context.deadline))
       co_return fail(Errc::overloaded, "earlier points with the same key and time are still being written");
@@ -336,15 +336,15 @@ Task<Status> Ingest::separate_and_write(Batch& batch, const Writer& writer, cons
   co_return done;
 }
 
-Task<Status> Ingest::separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer,
+Task<Status> Ingest::separate(Batch& batch, BatchCollisions::Lookup& lookup, const Writer& writer,
                               const RequestContext& context) {
   const ReadCommand command{
       .table = lookup.table, .token = lookup.token, .range = std::move(lookup.range), .bytes_max = kReadBytesMax};
   const Result<FragmentPage> stored = co_await read(command, writer.level, context);
   if (stored)
-    batch.separate(lookup, *stored, origins_);
+    batch.collisions().separate(lookup, *stored, origins_);
   else if (stored.error().code == Errc::invalid)
-    batch.reject_lookup(lookup, stored.error());
+    batch.collisions().reject_lookup(lookup, stored.error());
   else
     co_return fail(stored.error());
   co_return Status{};
@@ -386,7 +386,7 @@ Task<Result<std::vector<HeldWrites>>> Ingest::held_writes(const Batch& batch) {
   Shards& shards = node_.shards();
   std::map<ShardId, std::set<TableId>> tables;
   std::vector<const TableId*> last(shards.count());
-  batch.visit_partitions([&](const TableId& table, Token token) {
+  batch.rows().visit_partitions([&](const TableId& table, Token token) {
     const ShardId owner = shards.owner_of(token);
     if (std::exchange(last[owner.raw], &table) != &table) tables[owner].insert(table);
   });
@@ -414,8 +414,8 @@ Task<Status> Ingest::check_growth(Mutation& mutation, const RequestContext& cont
 Task<void> Ingest::write_block(const Batch& batch, ReadingBlock& block, const Writer& writer,
                                const RequestContext& context, Status& outcome) {
   WriteAdmission& admission = node_.admission(kHome);
-  const auto use = std::ranges::find_if(
-      batch.tables(), [&](const Batch::TableUse& one) { return one.layout.table->id == block.table; });
+  const auto use =
+      std::ranges::find_if(batch.tables(), [&](const TableUse& one) { return one.layout.table->id == block.table; });
   std::vector<Token> tokens(block.series.size());
   std::ranges::transform(block.series, tokens.begin(), &ReadingBlock::Series::token);
   Status written =
@@ -427,7 +427,7 @@ Task<void> Ingest::write_block(const Batch& batch, ReadingBlock& block, const Wr
 Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestContext& context) {
   Shard& shard = node_.shards()[kHome];
   Coordinator& coordinator = node_.coordinator(kHome);
-  for (const Batch::TableUse& use : batch.tables()) {
+  for (const TableUse& use : batch.tables()) {
     if (use.points == 0) continue;
     const Table& table = *use.layout.table;
     CO_TRY_STATUS(
@@ -437,9 +437,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
   WriteAdmission& admission = node_.admission(kHome);
   const WriteAdmission::Author author = admission.author(batch.schema(), writer.identity);
   if (admission.must_measure_disk(author)) co_await admission.measure_disk();
-  const auto awaits_horizon = [&](const Batch::TableUse& use) {
-    return admission.must_await_horizon(use.layout.table->id);
-  };
+  const auto awaits_horizon = [&](const TableUse& use) { return admission.must_await_horizon(use.layout.table->id); };
   if (std::ranges::any_of(batch.tables(), awaits_horizon)) [[unlikely]]
     co_await admission.await_horizon(context.deadline);
   if (shard.stamps.behind() && node_.is_alone()) [[unlikely]]
@@ -457,10 +455,10 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     return !writer.history && (reads_all || std::ranges::find(rivals, table, &HeldWrites::table) != rivals.end());
   };
   std::vector<TableId> without_blocks;
-  for (const Batch::TableUse& use : batch.tables())
+  for (const TableUse& use : batch.tables())
     if (const TableId& table = use.layout.table->id; reads_first(table) || coordinator.may_outgrow(table))
       without_blocks.push_back(table);
-  const std::span<ReadingBlock> blocks = batch.take_blocks(at, now, writer.history, without_blocks);
+  const std::span<ReadingBlock> blocks = batch.blocks().take(at, now, writer.history, without_blocks);
   PendingWrites pending;
   const StartWrite start = [&](Mutation& mutation) {
     pending.running.enter();
@@ -471,13 +469,14 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
       pending.outcome = std::move(met);
   for (ReadingBlock& block : blocks)
     if (pending.outcome) pending.running.spawn(write_block(batch, block, writer, context, pending.outcome));
-  for (Mutation mutation; pending.outcome && batch.next(at, now, mutation, writer.history);) {
+  for (Mutation mutation; pending.outcome && batch.mutations().next(at, now, mutation, writer.history);) {
     if (pending.running.running() >= kMutationsInFlightMax) co_await pending.running.join();
-    Status admitted = admit(admission, author, batch.table_of_last_mutation(), mutation.stamp.at, {&mutation.token, 1});
+    Status admitted =
+        admit(admission, author, batch.mutations().table_of_last(), mutation.stamp.at, {&mutation.token, 1});
     const bool has_space = admitted.has_value();
     if (admitted && coordinator.may_outgrow(mutation)) [[unlikely]]
       admitted = co_await check_growth(mutation, context);
-    if (admitted && (writer.history || !batch.replaced_cells().empty())) [[unlikely]]
+    if (admitted && (writer.history || !batch.mutations().replaced_cells().empty())) [[unlikely]]
       admitted = co_await meet_stored_rows(batch, mutation, writer, now, start, context);
     if (admitted && reads_first(mutation.table)) [[unlikely]] {
       auto outranked = co_await find_outranked(mutation, writer.level, all_until, context);
@@ -489,7 +488,7 @@ Task<Status> Ingest::write(Batch& batch, const Writer& writer, const RequestCont
     if (admitted) {
       if (!mutation.empty()) start(mutation);
     } else if (has_space && admitted.error().code == Errc::invalid) {
-      batch.reject_last_mutation(admitted.error());
+      batch.mutations().reject_last(admitted.error());
     } else if (pending.outcome) {
       pending.outcome = std::move(admitted);
     }
@@ -507,7 +506,7 @@ Timestamp Ingest::timestamp_for(const Batch& batch) {
   WriteStamp stamp{.at = shard.stamps.next(), .by = StampedBy::node};
   Timestamp horizon = kNoTimestamp, to_pass = last_timestamp_;
   bool has_coarse_table = false;
-  for (const Batch::TableUse& use : batch.tables()) {
+  for (const TableUse& use : batch.tables()) {
     has_coarse_table |= use.layout.merges_milliseconds;
     horizon = std::max(horizon, shard.horizons.current->of(use.layout.table->id));
     for (const DroppedColumn& dropped : use.layout.table->dropped) to_pass = std::max(to_pass, dropped.dropped_at);

@@ -89,12 +89,13 @@ class Ingest final : public Service {
  private:
   Task<Status> store_batch(PointSource& source, const Writer& writer, SchemaRefusals& refusals, Status* postponed);
   Task<void> drop_repeats(Batch& batch, Consistency level, const RequestContext& context);
-  Task<Status> compare_repeat(Batch& batch, size_t index, const Batch::EarlierRows& rows, Consistency level,
+  Task<Status> compare_repeat(Batch& batch, size_t index, const BatchRepeats::EarlierRows& rows, Consistency level,
                               const RequestContext& context);
   void count(const Batch& batch, Protocol protocol);
   void keep_rejected_lines(const Batch& batch, LinePosition lines, const Writer& writer);
   Task<Status> separate_and_write(Batch& batch, const Writer& writer, const RequestContext& context);
-  Task<Status> separate(Batch& batch, Batch::Lookup& lookup, const Writer& writer, const RequestContext& context);
+  Task<Status> separate(Batch& batch, BatchCollisions::Lookup& lookup, const Writer& writer,
+                        const RequestContext& context);
   Task<Status> write(Batch& batch, const Writer& writer, const RequestContext& context);
   Task<void> write_block(const Batch& batch, ReadingBlock& block, const Writer& writer, const RequestContext& context,
                          Status& outcome);

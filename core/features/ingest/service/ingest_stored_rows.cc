@@ -61,7 +61,7 @@ Task<Status> Ingest::meet_stored_rows(Batch& batch, Mutation& mutation, const Wr
   Result<FragmentPage> stored = co_await read(around, writer.level, context);
   if (!stored && stored.error().code == Errc::invalid) stored = co_await read(rows_of(mutation), writer.level, context);
   if (!stored && stored.error().code != Errc::invalid) co_return fail(std::move(stored).error());
-  if (stored) delete_replaced(mutation, batch.replaced_cells(), *stored, now);
+  if (stored) delete_replaced(mutation, batch.mutations().replaced_cells(), *stored, now);
   if (!writer.history) co_return Status{};  // rows that are too large to compare are still written
   const auto correct = [&](const Mutation& rows, const FragmentPage& page) {
     if (Mutation raised = correct_stored_rows(rows, page, *writer.history, batch.conflicts()); !raised.empty())

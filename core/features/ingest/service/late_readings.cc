@@ -100,7 +100,7 @@ Task<void> LateReadings::add_batch(const Batch& batch, bool is_queued) {
   rotate();
   const int64_t now = now_ms();
   std::vector<LateMark> marks;
-  for (const Batch::TableUse& use : batch.tables()) {
+  for (const TableUse& use : batch.tables()) {
     if (use.points == 0) continue;
     const Table& table = *use.layout.table;
     const std::string name = table.keyspace + '.' + table.name;
@@ -113,8 +113,8 @@ Task<void> LateReadings::add_batch(const Batch& batch, bool is_queued) {
           name, late_series_hash(*description, key), {oldest_ms, newest_ms + LateSpan::kReachMillis, now, is_queued}};
       if (remember(mark, newest_ms + LateSpan::kReachMillis / 2)) marks.push_back(std::move(mark));
     };
-    batch.visit_times_before(use, now - (rule == watched.end() ? kUsualAgeMillis : rule->second), LateSpan::kGapMillis,
-                             add);
+    batch.rows().visit_times_before(use, now - (rule == watched.end() ? kUsualAgeMillis : rule->second),
+                                    LateSpan::kGapMillis, add);
   }
   if (!marks.empty()) co_await store(std::move(marks));
 }

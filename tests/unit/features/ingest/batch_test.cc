@@ -28,10 +28,12 @@ struct BatchRun {
         schema = with_statement(*schema, statements.back());
       }
       if (!all_needs.empty()) continue;
-      for (const Batch::Lookup& lookup : batch.lookups()) batch.separate(lookup, {}, origins);
+      for (const BatchCollisions::Lookup& lookup : batch.collisions().lookups())
+        batch.collisions().separate(lookup, {}, origins);
       if (uses_blocks)
-        for (const ReadingBlock& block : batch.take_blocks(kNow, Seconds{0}, history)) apply_block(block);
-      for (Mutation mutation; batch.next(kNow, Seconds{0}, mutation, history); ++mutations) apply_mutation(mutation);
+        for (const ReadingBlock& block : batch.blocks().take(kNow, Seconds{0}, history)) apply_block(block);
+      for (Mutation mutation; batch.mutations().next(kNow, Seconds{0}, mutation, history); ++mutations)
+        apply_mutation(mutation);
       for (const Rejection& one : batch.rejections()) written.insert(std::to_string(one.source) + one.error.detail);
       source.commit(batch);
       ++batches;
