@@ -52,6 +52,7 @@ function ruleRow(rule) {
         { class: "quiet" },
         "Into ",
         target,
+        rule.sources.length > 0 && say(`, only from ${rule.sources.join(", ")}`),
         `. ${number(stored)} stored and ${number(rejected)} rejected since this node started.`,
       ),
     ),

@@ -1,11 +1,11 @@
 // The form that adds or edits an MQTT rule. The node shows what the rule would store for a sample message.
-import { button, h, notice, prose, say } from "./elements.js";
-import { areaField, checkField, form, selectField, sideBySide, textField } from "./form.js";
+import { button, h, prose, say } from "./elements.js";
+import { areaField, checkField, folded, form, reportDone, selectField, sideBySide, textField, wordsOf } from "./form.js";
 import { ask } from "./node.js";
 import { many } from "./words.js";
 
 /**
- * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string, key: string[], points: string, arrival_time: boolean }} Settings
+ * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string, key: string[], points: string, arrival_time: boolean, sources: string[], source_key: string }} Settings
  * @typedef {{ table: string, columns: { name: string, type: string, value: string, new: boolean }[] }} Row
  */
 
@@ -22,10 +22,12 @@ const defaults = {
   key: [],
   points: "",
   arrival_time: false,
+  sources: [],
+  source_key: "",
 };
 
 /** A topic that the filter matches. @param {string} filter */
-const topicFor = (filter) => filter.replace(/[{}]/g, "").replace(/[+#]/g, "any");
+const topicFor = (filter) => filter.replace(/^\$share\/[^/]+\/|[{}]/g, "").replace(/[+#]/g, "any");
 
 /** @param {Row} row */
 function rowTable({ table, columns }) {
@@ -123,6 +125,16 @@ export function ruleForm(rule) {
     ),
     points = textField("Array with the points", { value: before.points }, "Each object in it is a row (--points)."),
     arrival = checkField("Ignore the device's clock, and store the time of arrival", before.arrival_time),
+    sources = textField(
+      "Only from these sources",
+      { value: before.sources.join(", "), placeholder: "All" },
+      "Separate several with commas. @listener stands for devices that publish straight to Ringlet.",
+    ),
+    sourceKey = textField(
+      "Key column for the source's name",
+      { value: before.source_key },
+      "Keeps apart devices that have the same topic at different brokers.",
+    ),
     member = textField(
       "JSON member with the time",
       { required: true, value: before.time_member },
@@ -153,7 +165,11 @@ export function ruleForm(rule) {
   // An edit sends only what it changes, so that it undoes nobody else's change.
   function request() {
     const target = { keyspace: keyspace.value(), table: table.control.disabled ? "" : table.value() };
-    const always = { arrival_time: arrival.control.checked };
+    const always = {
+      arrival_time: arrival.control.checked,
+      sources: sources.value() === before.sources.join(", ") ? before.sources : wordsOf(sources),
+      source_key: sourceKey.value(),
+    };
     const names = key.value().split(",");
     const settings = {
       ...always,
@@ -181,6 +197,7 @@ export function ruleForm(rule) {
     arrival,
     zones,
     unknown,
+    folded("Several brokers", sources, sourceKey),
     sample,
   ];
   const made = form(
@@ -188,8 +205,9 @@ export function ruleForm(rule) {
     parts,
     rule ? "Save" : "Add rule",
     async () => {
-      const { created } = await ask(rule ? `${path}/change` : path, request());
-      notice(`Rule ${rule ? "saved" : "added"}${created ? `, and ${keyspace.value()}.${table.value()} created` : ""}.`);
+      const { created, warnings } = await ask(rule ? `${path}/change` : path, request());
+      const outcome = `Rule ${rule ? "saved" : "added"}${created ? `, and ${keyspace.value()}.${table.value()} created` : ""}.`;
+      reportDone(outcome, warnings);
     },
   );
   made.classList.add("broad", "rule");

@@ -9,7 +9,7 @@ import { number, sentence } from "./words.js";
  * @typedef {Record<"name" | "url" | "user" | "password" | "ca" | "cert" | "cert_key" | "client_id", string>
  *   & { protocol: "auto" | "5" | "3.1.1" }} Settings
  * @typedef {Settings & Record<"state" | "error" | "warning" | "node" | "client_id_in_use", string>
- *   & Record<"stored" | "rejected", number>} Source
+ *   & Record<"stored" | "rejected", number> & { filters: string[] }} Source
  */
 
 const path = "/api/v1/mqtt/sources";
@@ -58,12 +58,9 @@ function sourceForm(source) {
   );
 }
 
-/**
- * @param {Source} source
- * @param {string[]} filters
- */
-function sourceRow(source, filters) {
-  const { name, url, state, node, stored, rejected } = source;
+/** @param {Source} source */
+function sourceRow(source) {
+  const { name, url, state, node, stored, rejected, filters } = source;
   const paused = state !== "paused",
     verb = paused ? "Pause" : "Resume";
   const effect = paused
@@ -93,12 +90,8 @@ function sourceRow(source, filters) {
 export async function sourcesPart() {
   if (!mayManage()) return { element: h("div", {}), tick() {} };
   const list = h("ul", { class: "rows" });
-  /** @param {{ sources: Source[], filters: string[] }} status */
-  const show = ({ sources, filters }) =>
-    update(
-      list,
-      sources.map((source) => sourceRow(source, filters)),
-    );
+  /** @param {{ sources: Source[] }} status */
+  const show = ({ sources }) => update(list, sources.map(sourceRow));
   const watcher = watch(() => ask(path), show);
   const about = "If your devices already use an MQTT broker, Ringlet subscribes there to the topics of its rules.";
   const add = button("Subscribe to a broker…", () => sourceForm());

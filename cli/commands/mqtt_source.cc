@@ -45,6 +45,12 @@ Result<Json> source_body(const SourceFlags& flags) {
   return body;
 }
 
+std::string filters_in_words(const Json& filters) {
+  std::string text;
+  for (const Json& filter : filters) text.append(text.empty() ? "" : ", ").append(printable(filter.get<std::string>()));
+  return text;
+}
+
 void print_sources(const Json& json) {
   std::vector<std::vector<std::string>> rows;
   std::string notes;
@@ -58,12 +64,12 @@ void print_sources(const Json& json) {
         {text("name"), text("url"), text("state"), text("node"), grouped(count("stored")), grouped(count("rejected"))});
     note(text("error"));
     note(text("warning"));
+    if (const Json own = source.value("filters", json.at("filters")); own != json.at("filters"))
+      note(own.empty() ? "no rule applies to it" : "subscribes only to " + filters_in_words(own));
     if (count("repeats") > 0) note("skipped " + counted(count("repeats"), "retained message") + " as already stored");
     if (count("ignored") > 0) note("ignored " + counted(count("ignored"), "message") + " that no rule matches");
   }
-  std::string filters;
-  for (const Json& filter : json.at("filters"))
-    filters.append(filters.empty() ? "" : ", ").append(printable(filter.get<std::string>()));
+  const std::string filters = filters_in_words(json.at("filters"));
   notes += filters.empty() ? "there are no topics to subscribe to: add a rule with `ringlet mqtt add`\n"
                            : "topics: " + filters + "\n";
   const std::string table = text_table({"source", "broker", "state", "node", "stored", "rejected"}, rows) + notes;

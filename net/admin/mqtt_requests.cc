@@ -165,6 +165,7 @@ Status put_mqtt_rule(setup::Draft& draft, const JsonBody& body) {
   if (!ingest::find_rule(draft.entries(), rule.filter)) TRY_STATUS(ingest::plan_new_rule(draft.entries(), rule));
   TRY_STATUS(ingest::check_other_rules(draft.entries(), rule));
   TRY_STATUS(ingest::check_rule_format(rule, draft.format()));
+  TRY_STATUS(ingest::check_share_format(draft.entries(), rule, draft.format()));
   TRY_STATUS(ingest::check_rule(rule, table));
   const Identity itself{kNodeItself};
   const auto planner = [&] { return ingest::SchemaPlanner{draft.schema(), itself, SIZE_MAX, draft.data_nodes()}; };
@@ -191,7 +192,11 @@ SetupKind mqtt_rule_kind() {
                  .put = put_mqtt_rule};
   kind.list = [](const CatalogState& state) {
     Json list = Json::array();
-    for (const MqttRule& rule : ingest::rules_in(*state.entries)) list.push_back(mqtt_rule_json(rule));
+    for (const MqttRule& rule : ingest::rules_in(*state.entries)) {
+      Json& one = list.emplace_back(mqtt_rule_json(rule));
+      if (rule.sources.empty()) one.erase("sources");  // a site of an earlier release would reject them
+      if (rule.source_key.empty()) one.erase("source_key");
+    }
     return list;
   };
   kind.remove = [](setup::Draft& draft, const JsonBody& listed) {

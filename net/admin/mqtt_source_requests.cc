@@ -108,6 +108,7 @@ Task<Response> list_sources(Node& node) {
     JsonBody& one = list.emplace_back(source_json(source.source));
     for (const char* secret : {"password", "cert_key"})
       if (!string_of(one, secret).empty()) one[secret] = kMaskedSourceSecret;
+    one["filters"] = source.filters;
     one["state"] = source_state(source);
     one["error"] = status.error;
     one["warning"] = status.warning;
@@ -184,7 +185,8 @@ void add_mqtt_source_requests(Routes& routes, Node& node) {
                    "secrets, its `state` "
                    "(`connecting`, `subscribed`, `failing` or `paused`), `error`, `warning`, the `node` that holds the "
                    "session, "
-                   "`client_id_in_use` and `protocol_in_use`. It counts the messages that were `stored`, `rejected`, "
+                   "its own `filters`, `client_id_in_use` and `protocol_in_use`. It counts the messages that were "
+                   "`stored`, `rejected`, "
                    "`repeats` of "
                    "retained ones, or `ignored` because no rule matches, since the ring's nodes were last all down. "
                    "`losses` has a sentence for each lost session or abandoned queue that is not dismissed."),

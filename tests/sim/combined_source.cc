@@ -1,5 +1,6 @@
 // Sensors behind a broker, in a keyspace of their own. They publish whether or not a node is connected, links are cut, and an overlapping
 // rule comes and goes. Every reading must become one row, and the broker's session must never count as lost.
+// The rules may be bound to the source, store its name, or be shared subscriptions.
 // One sensor has an old retained message without a time, which no replay may store again.
 // In the end the broker is cut off for a while. Answers must warn while they lack its queue, and an excursion in it must be reported.
 #include <functional>
@@ -32,18 +33,18 @@ class SourceFeature final : public Feature {
   Task<void> step(int round) override {
     if (round % 8 == 0) co_await scene_.join_background();
     if (round == 0) {
-      co_await scene_.insist("mqtt add", [](Node& node) { return add_rule(node, "broker/{sensor}/a"); });
       co_await scene_.insist("mqtt source add", add_source);
-      co_await wait_until("a source subscribes", [this] { return broker_.filters().contains("broker/+/a"); });
+      co_await scene_.insist("mqtt add", [this](Node& node) { return add_rule(node, "broker/{sensor}/a"); });
+      co_await wait_until("a source subscribes", [this] { return broker_.filters().contains(shared("broker/+/a")); });
       broker_.publish("broker/stale/a", "-7", true);
       co_await drain();
       stale_rows_ = co_await rows_of_stale_message();  // a live message is repeated if its acknowledgement is lost
       broker_.publish("broker/stale/a", "-8");
     }
-    if (round == 8) co_await scene_.insist("mqtt add", [](Node& node) { return add_rule(node, kOverlapping); });
+    if (round == 8) co_await scene_.insist("mqtt add", [this](Node& node) { return add_rule(node, kOverlapping); });
     if (round == 16) {
       doubt_until_ = INT64_MAX;
-      co_await scene_.insist("mqtt remove", remove_rule);
+      co_await scene_.insist("mqtt remove", [this](Node& node) { return remove_rule(node); });
       doubt_until_ = scene_.now() + kLastPingMicros;
     }
     publish(scene_.below(30));
@@ -194,14 +195,19 @@ class SourceFeature final : public Feature {
     }
   }
 
-  static Task<Status> add_rule(Node& node, std::string filter) {
-    const ingest::MqttRule rule{.filter = filter, .keyspace = "broker", .table = "t", .level = Consistency::quorum};
+  bool rules_are(std::string_view what) const { return scene_.plan["broker rules"].contains(what); }
+  std::string shared(const std::string& filter) const { return rules_are("shared") ? "$share/db/" + filter : filter; }
+
+  Task<Status> add_rule(Node& node, std::string filter) const {
+    ingest::MqttRule rule{.filter = shared(filter), .keyspace = "broker", .table = "t", .level = Consistency::quorum};
+    if (rules_are("bound")) rule.sources = {"plant"};
+    if (rules_are("source key")) rule.source_key = "source";
     CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().add_rule(rule, ingest::UnknownNames::add, {}));
     co_return Status{};
   }
 
-  static Task<Status> remove_rule(Node& node) {
-    const Status removed = co_await node.service<ingest::MqttIngest>().remove_rule(kOverlapping);
+  Task<Status> remove_rule(Node& node) const {
+    const Status removed = co_await node.service<ingest::MqttIngest>().remove_rule(shared(kOverlapping));
     co_return !removed && removed.error().code == Errc::not_found ? Status{} : removed;
   }
 

@@ -33,9 +33,9 @@ class SourceScene {
     co_await Executor::current()->sleep_until(cluster.world(0).clock.now() + seconds(secs));
   }
 
-  Task<void> add_source(std::string name, std::string host) {
+  Task<void> add_source(std::string name, std::string host, uint64_t id = 1) {
     const EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
-      return ingest::plan_source(entries, name, {{host, 1883}}, 1);
+      return ingest::plan_source(entries, name, {{host, 1883}}, id);
     };
     require_ok(co_await cluster.ask(asked, [&](Node& node) { return change_entry(node.catalog(), "a source", plan); }));
   }
@@ -47,6 +47,14 @@ class SourceScene {
       co_return Status{};
     };
     require_ok(co_await cluster.ask(asked, add));
+  }
+  Task<void> change_rule(ingest::RuleChange change) {
+    const auto apply = [&](Node& node) -> Task<Status> {
+      CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().change_rule(change, {}));
+      co_return Status{};
+    };
+    require_ok(co_await cluster.ask(asked, apply));
+    co_await wait(8);
   }
   Task<void> remove_rule(std::string filter) {
     require_ok(co_await cluster.ask(
@@ -113,7 +121,98 @@ Task<void> wider_rule(SourceScene& s) {
   co_await s.expect_rows(1, "wide");
 }
 
+template <SimBroker::Refusal How>
+Task<void> closing_broker(SourceScene& s) {
+  s.broker.refusal = How;
+  s.broker.refused_filters = {"c/+"};  // it is requested before the others
+  co_await s.add_rule("c/{id}");
+  co_await s.add_rule("e/{id}");
+  co_await s.wait(30);
+  const size_t connections = s.broker.connections;
+  s.publish(10, "d/a");
+  s.publish(10, "e/a");
+  co_await s.wait(20);
+  CHECK_EQ(s.broker.connections, connections);
+  co_await s.expect_rows(20);
+  CHECK(s.finding("mqtt_source_incomplete").contains("refused the subscription to c/+"));
+  CHECK_EQ(s.finding("mqtt_source_failing"), "");
+  s.broker.refused_filters.clear();
+  co_await s.wait(150);
+  s.publish(1, "c/a");
+  co_await s.expect_rows(21);
+  CHECK_EQ(s.finding("mqtt_source_incomplete"), "");
+}
+
 TEST_SUITE("mqtt sources") {
+  TEST_CASE("a filter for which the broker closes the connection stops no other, and is tried again later") {
+    with_source(1, closing_broker<SimBroker::Refusal::answers_and_closes>);
+    with_source(1, closing_broker<SimBroker::Refusal::closes>);
+  }
+
+  TEST_CASE("a message with a forbidden topic is rejected and acknowledged") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      for (const char* topic : {"d/K\xfc"
+                                "che",
+                                "d/pump#2", "d/+"})
+        s.broker.publish(topic, "1", true);
+      s.publish(5);
+      co_await s.expect_rows(5);
+      co_await s.wait(15);
+      CHECK((s.status().rejected == 3 && s.broker.connections == 1));
+      CHECK(s.finding("points_rejected").contains("MQTT forbids"));
+    });
+  }
+
+  TEST_CASE("a shared subscription stores its messages") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      co_await s.add_rule("$share/g/e/{id}");
+      co_await s.wait(3);
+      CHECK(s.broker.filters().contains("$share/g/e/+"));
+      s.publish(5, "e/a");
+      co_await s.expect_rows(5, "t WHERE id = 'a'");
+    });
+  }
+
+  TEST_CASE("a series that two sources fill is a finding, until the rule stores the source's name") {
+    for (const uint32_t machines : {1U, 3U})
+      with_source(machines, [](SourceScene& s) -> Task<void> {
+        s.asked = s.broker.connected_machine().value();
+        s.publish(2);
+        co_await s.add_source("second", "another broker", 2);
+        co_await s.wait(15);
+        CHECK_EQ(s.finding("mqtt_series_mixed"), "");
+        s.publish(2);
+        co_await s.wait(15);
+        CHECK(s.finding("mqtt_series_mixed").contains("s.t from plant and second"));
+        co_await s.change_rule({.filter = "d/{id}", .keyspace = "s", .table = "apart", .source_key = "broker"});
+        s.publish(3);
+        s.broker.publish("d/a", "7", true);
+        co_await s.wait(15);
+        s.broker.cut_connections();
+        co_await s.wait(15);
+        for (const std::string name : {"plant", "second"})
+          co_await s.expect_rows(4, "apart WHERE broker = '" + name + "' AND id = 'a'");
+        CHECK_EQ(s.finding("mqtt_series_mixed"), "");
+      });
+  }
+
+  TEST_CASE("only the sources that a rule is bound to subscribe to it, also after a restart") {
+    with_source(1, [](SourceScene& s) -> Task<void> {
+      co_await s.add_source("second", "another broker", 2);
+      co_await s.change_rule({.filter = "d/{id}", .sources = std::vector<std::string>{"second"}});
+      for (int round = 1; round <= 2; ++round) {
+        s.publish(3);
+        CHECK_EQ(s.broker.unacknowledged(), 3);
+        co_await s.expect_rows(s.sent);
+        co_await s.cluster.crash(0);
+        co_await s.cluster.wake(0, 1);
+        co_await s.wait(15);
+      }
+      for (const char* code : {"mqtt_session_lost", "mqtt_source_failing", "mqtt_series_mixed", "mqtt_source_missing"})
+        CHECK_EQ(s.finding(code), "");
+    });
+  }
+
   TEST_CASE("a source acknowledges nothing that a power cut can lose") {
     with_source(1, [](SourceScene& s) -> Task<void> {
       for (uint64_t cut = 1; cut <= 6; ++cut) {

@@ -23,6 +23,7 @@ class SimBroker::Link final : public Stream {
   ~Link() override { stop(); }
 
   Result<std::optional<size_t>> try_read(std::span<char> out) override {
+    if (closes_when_read && output.empty()) stop();
     if (is_closed_ || is_read_ended_) return size_t{0};
     if (output.empty()) return std::nullopt;
     const size_t most = broker_.rng_.below(4) == 0 ? 1 + static_cast<size_t>(broker_.rng_.below(40)) : out.size();
@@ -35,7 +36,7 @@ class SimBroker::Link final : public Stream {
   Result<size_t> try_write(BytesView bytes) override {
     if (world_.disk.crashed()) stop();
     if (is_closed_) return fail(Errc::io, "the connection was reset");
-    for (ByteReader in(bytes); !in.done() && !is_closed_ && !hangs;) {
+    for (ByteReader in(bytes); !in.done() && !is_closed_ && !hangs && !closes_when_read;) {
       const uint8_t first = in.u8(), length = in.u8();
       MUST(length < 0x80 && length <= in.left());
       broker_.handle(*this,
@@ -74,7 +75,7 @@ class SimBroker::Link final : public Stream {
   Bytes output;
   Session* session = nullptr;
   uint8_t version = 4;
-  bool hangs = false;
+  bool hangs = false, closes_when_read = false;
 
  private:
   SimBroker& broker_;
@@ -144,7 +145,11 @@ void SimBroker::change_subscription(Link& link, const mqtt::Packet& packet) {
     session.filters.erase(filter);
     return link.send(0xB0, link.version == 5 ? head + '\0' : head);
   }
-  if (refused_filters.contains(filter)) return link.send(0x90, head + '\x80');
+  if (refused_filters.contains(filter)) {
+    if (refusal != Refusal::closes) link.send(0x90, head + '\x80');
+    link.closes_when_read = refusal != Refusal::answers;
+    return;
+  }
   session.filters.insert(filter);
   link.send(0x90, head + '\1');
   for (const auto& [topic, payload] : retained_) {

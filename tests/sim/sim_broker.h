@@ -42,6 +42,7 @@ class SimBroker {
   size_t window_bytes = SIZE_MAX;     // of payloads; the last message may exceed it
   std::set<size_t> unreachable_from;  // machines
   std::set<std::string> refused_filters;
+  enum class Refusal : uint8_t { answers, answers_and_closes, closes } refusal = Refusal::answers;
   size_t connections = 0;  // that were accepted
 
  private:

@@ -9,6 +9,7 @@ import keyspace_retention
 import kills
 import line_protocol
 import mqtt
+import mqtt_rules
 import mqtt_setup
 import mqtt_source
 import query_route
@@ -17,7 +18,7 @@ import shared_topics
 from suite import run_all
 
 # Importing them registers their tests.
-MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_setup, mqtt_source, devices, shared_topics,
-           home_assistant, device_access, ring, query_route, kills)
+MODULES = (line_protocol, influx_clients, history, keyspace_retention, mqtt, mqtt_rules, mqtt_setup, mqtt_source, devices,
+           shared_topics, home_assistant, device_access, ring, query_route, kills)
 
 run_all()

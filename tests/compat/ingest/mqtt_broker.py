@@ -18,16 +18,16 @@ FIRST_SECOND = 1_700_000_000
 class Broker:
     """Mosquitto with its default queue and window. Publishers use `mqtt_port`, and `settings` may add another listener."""
 
-    def __init__(self, node: Server, settings: str = "") -> None:
-        self.host, self.mqtt_port = "127.0.0.1", free_port()
-        self.url, self.file = f"mqtt://{self.host}:{self.mqtt_port}", node.folder / "mosquitto.conf"
+    def __init__(self, node: Server, settings: str = "", host: str = "127.0.0.1") -> None:
+        self.host, self.mqtt_port = host, free_port()
+        self.url, self.file = f"mqtt://{self.host}:{self.mqtt_port}", node.folder / f"mosquitto-{host}.conf"
         self.file.write_text(f"user {getpass.getuser()}\nlistener {self.mqtt_port} {self.host}\nallow_anonymous true\n{settings}")
         self.sent = 0
 
     @contextlib.contextmanager
     def run(self) -> Iterator[subprocess.Popen[bytes]]:
         with running("mosquitto", "-c", self.file, log=self.file.with_suffix(".log")) as process:
-            until("the broker listens", lambda: listens(self.mqtt_port))
+            until("the broker listens", lambda: listens(self.mqtt_port, self.host))
             yield process
 
     def publish(self, count: int) -> None:

@@ -380,12 +380,16 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
 Status check_rule_format(const MqttRule& rule, FormatVersion active) {
   if (needs_fourth_version(rule))
     return require_format(active, kFourthVersionFormat, "an MQTT rule with --source or --source-key");
-  if (!share_prefix(rule.filter).empty())  // an earlier release acknowledges and discards its messages
-    return require_format(active, kFourthVersionFormat, "an MQTT rule with a shared subscription");
   if (needs_third_version(rule))
     return require_format(active, kThirdVersionFormat, "an MQTT rule with --key, --points or --arrival-time");
   if (!needs_second_version(rule)) return {};
   return require_format(active, kSecondVersionFormat, "an MQTT rule that flattens or has a time zone");
+}
+
+// An earlier release acknowledges and discards the messages of a shared subscription.
+Status check_share_format(const CatalogEntries& entries, const MqttRule& rule, FormatVersion active) {
+  if (share_prefix(rule.filter).empty() || find_rule(entries, rule.filter)) return {};
+  return require_format(active, kFourthVersionFormat, "an MQTT rule with a shared subscription");
 }
 
 Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter) {
@@ -396,6 +400,7 @@ Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& fil
 SetEntry entry_of(const MqttRule& rule) { return {std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)}; }
 
 Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule) {
+  if (const auto stored = find_rule(entries, rule.filter); stored && stored->sources == rule.sources) return {};
   const std::string precedence = precedence_of(rule.filter);
   for (const MqttRule& other : rules_in(entries)) {
     if (other.filter == rule.filter || !other.shares_source_with(rule)) continue;

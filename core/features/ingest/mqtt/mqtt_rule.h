@@ -98,11 +98,13 @@ Status check_rule(const MqttRule& rule, const TableRef& table);
 
 Status check_rule_format(const MqttRule& rule,
                          FormatVersion active);  // Errc::invalid: an older release could not read it
+// The same for a new rule with a shared subscription.
+Status check_share_format(const CatalogEntries& entries, const MqttRule& rule, FormatVersion active);
 
 Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
 SetEntry entry_of(const MqttRule& rule);
 // Errc::exists if a stored rule with another filter takes the same topics from one of its sources, or would need another subscription
-// for some of them.
+// for some of them. A stored rule that keeps its sources passes.
 Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule);
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule);  // Errc::exists, Errc::invalid
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found

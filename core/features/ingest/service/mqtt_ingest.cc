@@ -208,6 +208,7 @@ Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& admi
 Task<Result<bool>> MqttIngest::prepare_table(const MqttRule& rule, const Writer& administrator) {
   const TableRef table = node_.catalog().schema()->table(rule.keyspace, rule.table);
   CO_TRY_STATUS(check_rule_format(rule, node_.catalog().format()));
+  CO_TRY_STATUS(check_share_format(*node_.catalog().entries(), rule, node_.catalog().format()));
   CO_TRY_STATUS(check_rule(rule, table));
   CO_TRY_STATUS(check_binding(*node_.catalog().entries(), *node_.catalog().entries(), rule));
   if (rule.table.empty() || table) {

@@ -51,6 +51,36 @@ TEST_SUITE("mqtt rules") {
     CHECK(decode_rule("a", bytes) == rule);
     for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a", bytes.substr(0, size)));
   }
+  TEST_CASE("a rule with sources or a source key has version 4, which waits for format version 5") {
+    const MqttRule plain{
+        "a", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
+    MqttRule rule = plain;
+    for (const RuleChange& change : {RuleChange{.filter = "a", .sources = std::vector<std::string>{"s", "n", "s"}},
+                                     RuleChange{.filter = "a", .source_key = "b"}}) {
+      CHECK_FALSE(check_rule_format(change.applied_to(plain), FormatVersion{4}));
+      rule = change.applied_to(rule);
+    }
+    CHECK_FALSE(check_share_format({}, {"$share/g/a"}, FormatVersion{4}));
+    CHECK(check_rule_format(rule, FormatVersion{5}));
+    const Bytes bytes = encode_rule(rule);
+    CHECK_EQ(to_hex(bytes), "04016b01740176027473020183e804000000000002016e01730162");
+    CHECK(decode_rule("a", bytes) == rule);
+    for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a", bytes.substr(0, size)));
+  }
+  TEST_CASE("rules may match the same topics only if they share no source") {
+    const SetEntry north = entry_of({.filter = "a/{x}", .keyspace = "k", .sources = {"north"}});
+    const CatalogEntriesRef entries = with_entry({}, north).value();
+    CHECK_FALSE(plan_new_rule(*entries, {"a/+", "k"}));
+    CHECK_FALSE(plan_new_rule(*entries, {"$share/g/a/b", "k"}));
+    const SetEntry south = plan_new_rule(*entries, {.filter = "a/+", .keyspace = "o", .sources = {"south"}}).value();
+    const std::vector<MqttRule> rules = rules_in(*with_entry(*entries, south).value());
+    std::vector<Tag> tags;
+    CHECK_EQ(rule_for(rules, "north", "a/b", tags)->keyspace, "k");
+    CHECK_EQ(rule_for(rules, "south", "a/b", tags)->keyspace, "o");
+    CHECK_EQ(rule_for(rules, kListenerName, "a/b", tags), nullptr);
+    for (const char* filter : {"$share/g", "$share//b", "$share/+/b", "$share/g/"})
+      CHECK_FALSE(plan_new_rule({}, {filter, "k"}));
+  }
   TEST_CASE("filters match as subscriptions do, and named levels become tags") {
     std::vector<Tag> tags;
     REQUIRE(match_topic("plant/{site}/+/{sensor}/#", "plant/a/b/c", tags));
