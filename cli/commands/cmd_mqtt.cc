@@ -15,30 +15,17 @@ namespace {
 
 struct MqttWork {
   AdminOptions admin;
-  std::string action = "list", filter, table, keyspace, format, column, time_member, time_unit, unknown_members,
-              consistency, time_zone, points, source_key;
-  std::vector<std::string> keys, sources;
-  RuleFlags source;
-  bool flatten = false, no_flatten = false, arrival_time = false, no_arrival_time = false, no_key = false,
-       no_points = false, no_source = false, no_source_key = false;
+  std::string action = "list", filter;
+  RuleFlags rule, source;
 };
 
-Json settings_of(const MqttWork& work) {
-  const auto [keyspace, table] = split_name(work.table.empty() ? work.keyspace : work.table);
-  using Member = std::pair<const char*, const std::string*>;
-  Json body = Json::object();
-  for (const auto& [name, value] :
-       {Member{"filter", &work.filter}, Member{"keyspace", &keyspace}, Member{"table", &table},
-        Member{"format", &work.format}, Member{"column", &work.column}, Member{"time_member", &work.time_member},
-        Member{"time_unit", &work.time_unit}, Member{"time_zone", &work.time_zone},
-        Member{"unknown_members", &work.unknown_members}, Member{"consistency", &work.consistency}})
-    if (!value->empty()) body[name] = *value;
-  if (work.flatten || work.no_flatten) body["flatten"] = work.flatten;
-  if (work.arrival_time || work.no_arrival_time) body["arrival_time"] = work.arrival_time;
-  if (!work.keys.empty() || work.no_key) body["key"] = work.keys;
-  if (!work.points.empty() || work.no_points) body["points"] = work.points;
-  if (!work.sources.empty() || work.no_source) body["sources"] = work.sources;
-  if (!work.source_key.empty() || work.no_source_key) body["source_key"] = work.source_key;
+// Without the filter.
+Result<Json> settings_of(const MqttWork& work) {
+  TRY(Json body, work.rule.body());
+  const std::string& target = work.rule.text(work.rule.text("--table").empty() ? "--keyspace" : "--table");
+  const auto [keyspace, table] = split_name(target);
+  if (!keyspace.empty()) body["keyspace"] = keyspace;
+  if (!table.empty()) body["table"] = table;
   return body;
 }
 
@@ -131,8 +118,9 @@ int list_rejected(const MqttWork& work) {
   return print_answer(ask_admin(work.admin.address, "GET", "/api/v1/mqtt/rejected"), work.admin.json, print_rejected);
 }
 
-int send_rule(const MqttWork& work, const char* method, const char* path) {
-  const Json rule = method == std::string_view("DELETE") ? Json{{"filter", work.filter}} : settings_of(work);
+int send_rule(const MqttWork& work, const char* method, const char* path, const Json& settings) {
+  Json rule{{"filter", work.filter}};
+  rule.update(settings);
   const std::string body = rule.dump(-1, ' ', false, Json::error_handler_t::replace);
   return print_answer(ask_admin(work.admin.address, method, path, body), work.admin.json, print_rules);
 }
@@ -140,16 +128,17 @@ int send_rule(const MqttWork& work, const char* method, const char* path) {
 constexpr const char* kOneTarget = "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE";
 
 bool has_one_target(const MqttWork& work) {
-  const auto [keyspace, table] = split_name(work.table);
-  return work.keyspace.empty() ? !keyspace.empty() && !table.empty()
-                               : work.table.empty() && !work.keyspace.contains('.');
+  const std::string &whole = work.rule.text("--table"), &only_keyspace = work.rule.text("--keyspace");
+  const auto [keyspace, table] = split_name(whole);
+  return only_keyspace.empty() ? !keyspace.empty() && !table.empty() : whole.empty() && !only_keyspace.contains('.');
 }
 
 // An older node would ignore the settings that it does not know, and store other columns.
 Status check_release(const MqttWork& work) {
-  const bool names_series = work.arrival_time || !work.keys.empty() || !work.points.empty();
-  const bool names_source = !work.sources.empty() || !work.source_key.empty();
-  if (!names_source && !names_series && !work.flatten && work.time_zone.empty()) return {};
+  const RuleFlags& flags = work.rule;
+  const bool names_series = flags.has("--arrival-time") || flags.has("--key") || !flags.text("--points").empty();
+  const bool names_source = flags.has("--source") || flags.has("--source-key");
+  if (!names_source && !names_series && !flags.has("--flatten") && flags.text("--time-zone").empty()) return {};
   TRY(const auto answer, ask_admin(work.admin.address, "GET", "/api/v1/mqtt"));
   const Json rules = Json::parse(answer, nullptr, false);
   if (names_source && !rules.contains("missing_values"))
@@ -160,23 +149,27 @@ Status check_release(const MqttWork& work) {
                                  : "the node's release has neither --flatten nor --time-zone: upgrade it first");
 }
 
-int add(const MqttWork& work) {
-  if (!has_one_target(work)) return wrong_usage(kOneTarget);
+int send_settings(const MqttWork& work, const char* path) {
+  const Result<Json> settings = settings_of(work);
+  if (!settings) return fail_with(settings.error());
   if (const Status known = check_release(work); !known) return fail_with(known.error());
-  return send_rule(work, "POST", "/api/v1/mqtt");
+  return send_rule(work, "POST", path, *settings);
+}
+
+int add(const MqttWork& work) {
+  return has_one_target(work) ? send_settings(work, "/api/v1/mqtt") : wrong_usage(kOneTarget);
 }
 
 int set(const MqttWork& work) {
-  if (settings_of(work).size() == 1) return wrong_usage("specify what to change, such as --flatten");
-  if (!(work.table + work.keyspace).empty() && !has_one_target(work)) return wrong_usage(kOneTarget);
-  if (const Status known = check_release(work); !known) return fail_with(known.error());
-  return send_rule(work, "POST", "/api/v1/mqtt/change");
+  if (settings_of(work) == Json::object()) return wrong_usage("specify what to change, such as --flatten");
+  const bool names_target = !(work.rule.text("--table") + work.rule.text("--keyspace")).empty();
+  return names_target && !has_one_target(work) ? wrong_usage(kOneTarget) : send_settings(work, "/api/v1/mqtt/change");
 }
 
-int remove(const MqttWork& work) { return send_rule(work, "DELETE", "/api/v1/mqtt"); }
+int remove(const MqttWork& work) { return send_rule(work, "DELETE", "/api/v1/mqtt", Json::object()); }
 
 int run_source(const MqttWork& work) {
-  if (settings_of(work).size() > (work.filter.empty() ? 0U : 1U))
+  if (settings_of(work) != Json::object())
     return wrong_usage("a rule's flags do not apply to a source: use `ringlet mqtt add`");
   return run_source_action(work.admin, work.action, work.filter, work.source);
 }
@@ -190,65 +183,7 @@ void add_mqtt(CommandLine& line) {
       ->add_option("filter", &work->filter,
                    "a rule's topics, where a level is literal, {column}, + or a final #; or a source's name")
       ->type_name("FILTER");
-  command->add_option("--table", &work->table, "the table for the messages")->type_name("KEYSPACE.TABLE");
-  command
-      ->add_option("--keyspace", &work->keyspace,
-                   "instead of --table: payloads are line protocol, and each measurement is a table here")
-      ->type_name("KEYSPACE");
-  command->add_option("--format", &work->format, "what payloads are (default: auto)")
-      ->type_name("FORMAT")
-      ->one_of({"auto", "value", "json", "line"});
-  command
-      ->add_option("--column", &work->column,
-                   "the column for a bare value (default: the only regular column, or value)")
-      ->type_name("COLUMN");
-  const Argument* flatten = command->add_flag(
-      "--flatten", work->flatten, "give each leaf of nested JSON a column, named by its path joined with _");
-  command->add_flag("--no-flatten", work->no_flatten, "store nested JSON as text again")->excludes(flatten);
-  const Argument* key =
-      command->add_option("--key", &work->keys, "a JSON member that identifies a series; repeat it for several")
-          ->type_name("MEMBER");
-  command->add_flag("--no-key", work->no_key, "name no key members")->excludes(key);
-  const Argument* points =
-      command->add_option("--points", &work->points, "the JSON member whose array holds the points")
-          ->type_name("MEMBER");
-  command->add_flag("--no-points", work->no_points, "store each message as one point again")->excludes(points);
-  const Argument* source =
-      command
-          ->add_option("--source", &work->sources,
-                       "take messages only from this source, or from @listener; repeat it for several (default: all)")
-          ->type_name("NAME");
-  command->add_flag("--no-source", work->no_source, "take messages from every source and the listener again")
-      ->excludes(source);
-  const Argument* source_key =
-      command->add_option("--source-key", &work->source_key, "the key column or tag that gets the source's name")
-          ->type_name("COLUMN");
-  command->add_flag("--no-source-key", work->no_source_key, "do not store the source's name")->excludes(source_key);
-  const Argument* arrival = command->add_flag("--arrival-time", work->arrival_time,
-                                              "store the time of arrival, and ignore the device's clock");
-  command->add_flag("--no-arrival-time", work->no_arrival_time, "use the device's clock again")->excludes(arrival);
-  command
-      ->add_option("--time-zone", &work->time_zone,
-                   "the zone of times that name none, such as Europe/Berlin (default: UTC)")
-      ->type_name("ZONE");
-  command->add_option("--time-member", &work->time_member, "the JSON member that holds the time (default: time)")
-      ->type_name("NAME");
-  command
-      ->add_option("--time-unit", &work->time_unit, "what a time counts since 1970 (default: auto, by its magnitude)")
-      ->type_name("UNIT")
-      ->one_of({"auto", "s", "ms", "us", "ns"});
-  command
-      ->add_option("--unknown-members", &work->unknown_members,
-                   "what to do with JSON members that have no column (default: add for a new table or with --flatten, "
-                   "otherwise reject)")
-      ->type_name("WHAT")
-      ->one_of({"reject", "ignore", "add"});
-  command
-      ->add_option("--consistency", &work->consistency,
-                   "replicas that store a message before it is acknowledged (default: one)")
-      ->type_name("LEVEL")
-      ->one_of({"one", "quorum", "all"});
-  const std::string rule_arguments = "filter --table " + command->flags_after("--table");
+  work->rule.add_to(*command, http::mqtt_rule_kind());
   work->source.add_to(*command, http::mqtt_source_kind());
   const std::string broker = work->source.names("--url");
   add_admin_options(*command, work->admin);
@@ -261,16 +196,13 @@ void add_mqtt(CommandLine& line) {
         "keep devices at different brokers apart"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});
-  const std::string settings =
-      "--table --keyspace --format --column --time-zone --time-member --time-unit --unknown-members --consistency "
-      "--flatten --key --points --source --source-key --arrival-time";
+  const std::string settings = "--table " + work->rule.names("--table"),
+                    changes = settings + ' ' + work->rule.opposites();
   command->add_actions(
       work,
       {{"list", "", "list the rules", list},
        {"add", "FILTER [" + settings + "]", "add a rule for the whole ring, creating its table if it is missing", add},
-       {"set",
-        "FILTER [" + settings + " --no-flatten --no-key --no-points --no-source --no-source-key --no-arrival-time]",
-        "change the given settings of a rule", set},
+       {"set", "FILTER [" + changes + "]", "change the given settings of a rule", set},
        {"remove", "FILTER", "remove a rule, leaving its table", remove},
        {"rejected", "", "show the last messages that this node rejected", list_rejected},
        {"source list", "", "list the brokers that the ring subscribes to", run_source, "source"},
@@ -280,7 +212,7 @@ void add_mqtt(CommandLine& line) {
        {"source pause", "NAME", "disconnect, and let the broker queue the messages", run_source},
        {"source resume", "NAME", "connect again", run_source},
        {"source remove", "NAME", "remove a source, leaving the rules", run_source}});
-  command->tolerate(rule_arguments);
+  command->tolerate("filter " + changes);
 }
 
 }  // namespace ringlet::cli

@@ -8,6 +8,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/mqtt_requests.h"
+#include "net/admin/setup/setup_kind.h"
 
 namespace ringlet::http {
 namespace {
@@ -47,13 +48,12 @@ Task<Response> show_preview(Node& node, const Call& call, const Identity& who) {
 }  // namespace
 
 void add_mqtt_preview_requests(Routes& routes, Node& node) {
+  RouteSpec spec("POST", "/api/v1/mqtt/preview", Need::administrator,
+                 "Shows what a new or changed MQTT rule would store, and changes nothing.");
+  spec.fields = mqtt_rule_kind().change_route(spec.path, spec.help).fields;
   routes.add_for_caller(
-      with_rule_settings(RouteSpec("POST", "/api/v1/mqtt/preview", Need::administrator,
-                                   "Shows what an MQTT rule would store, and changes nothing.")
-                             .field("filter", field::string.required(), "Of an existing rule or a new one.")
-                             .field("keyspace", field::string, "Required for a new rule.")
-                             .field("topic", field::string.required(), "Of the sample message.")
-                             .field("payload", field::string, "Up to 16 KiB."))
+      spec.field("topic", field::string.required(), "Of the sample message.")
+          .field("payload", field::string, "Up to 16 KiB.")
           .example(R"({"filter": "lines/#", "keyspace": "plant", "topic": "lines/a", "payload": "boiler temp=71.5"})")
           .returns("`points`, `rejection` (empty if there is none), the reasons for `skipped` members, `suggestions`, "
                    "and the first "

@@ -6,8 +6,7 @@
 
 namespace ringlet::http {
 
-RouteSpec with_rule_settings(RouteSpec spec);
-ingest::RuleChange read_rule_change(const JsonBody& json);
+ingest::RuleChange read_rule_change(const JsonBody& body);  // which has passed the checks of its route
 
 void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt);  // which outlives every request
 

@@ -53,16 +53,12 @@ Bytes responses_to(BytesView bytes, size_t piece, std::vector<ingest::Message>& 
 }
 
 void check_preview(const ingest::MqttRule& rule, const std::string& table, const ingest::Message& message) {
-  const ingest::RuleChange change{.filter = rule.filter,
-                                  .keyspace = rule.keyspace,
-                                  .table = table,
-                                  .column = rule.column,
-                                  .time_zone = rule.time_zone,
-                                  .unknown = rule.unknown,
-                                  .flatten = rule.flatten,
-                                  .arrival_time = rule.arrival_time,
-                                  .keys = rule.keys,
-                                  .points = rule.points};
+  const auto wanted = [&](const ingest::MqttRule& /*former*/) {
+    ingest::MqttRule moved = rule;
+    moved.table = table;
+    return moved;
+  };
+  const ingest::RuleChange change{rule.filter, wanted, !rule.column.empty(), false, true};
   if (const auto preview = ingest::preview_message(fuzz::ingest_schema(), {}, {}, change, message))
     MUST(preview->rows.size() <= std::min(preview->points, ingest::kPreviewRowsMax));
 }

@@ -4,10 +4,12 @@
 #include <string>
 #include <utility>
 
+#include "core/base/json.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "net/admin/mqtt_requests.h"
 #include "tests/sim/ring_scene.h"
 #include "tests/sim/row_help.h"
 #include "tests/sim/sim_broker.h"
@@ -48,7 +50,8 @@ class SourceScene {
     };
     require_ok(co_await cluster.ask(asked, add));
   }
-  Task<void> change_rule(ingest::RuleChange change) {
+  Task<void> change_rule(const char* body) {
+    const ingest::RuleChange change = http::read_rule_change(http::JsonBody::parse(body));
     const auto apply = [&](Node& node) -> Task<Status> {
       CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().change_rule(change, {}));
       co_return Status{};
@@ -184,7 +187,7 @@ TEST_SUITE("mqtt sources") {
         s.publish(2);
         co_await s.wait(15);
         CHECK(s.finding("mqtt_series_mixed").contains("s.t from plant and second"));
-        co_await s.change_rule({.filter = "d/{id}", .keyspace = "s", .table = "apart", .source_key = "broker"});
+        co_await s.change_rule(R"({"filter": "d/{id}", "keyspace": "s", "table": "apart", "source_key": "broker"})");
         s.publish(3);
         s.broker.publish("d/a", "7", true);
         co_await s.wait(15);
@@ -199,7 +202,7 @@ TEST_SUITE("mqtt sources") {
   TEST_CASE("only the sources that a rule is bound to subscribe to it, also after a restart") {
     with_source(1, [](SourceScene& s) -> Task<void> {
       co_await s.add_source("second", "another broker", 2);
-      co_await s.change_rule({.filter = "d/{id}", .sources = std::vector<std::string>{"second"}});
+      co_await s.change_rule(R"({"filter": "d/{id}", "sources": ["second"]})");
       for (int round = 1; round <= 2; ++round) {
         s.publish(3);
         CHECK_EQ(s.broker.unacknowledged(), 3);

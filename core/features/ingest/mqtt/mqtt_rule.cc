@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "core/base/utf8.h"
 #include "core/data/time_zone.h"
@@ -159,29 +158,6 @@ bool MqttRule::shares_source_with(const MqttRule& other) const {
   return sources.empty() || std::ranges::any_of(sources, [&other](const auto& name) { return other.applies_to(name); });
 }
 
-MqttRule RuleChange::applied_to(MqttRule rule) const {
-  rule.filter = filter;
-  if (!keyspace.empty()) rule.keyspace = keyspace;
-  if (!keyspace.empty() || !table.empty()) rule.table = table;
-  if (!column.empty()) rule.column = column;
-  if (!time_member.empty()) rule.time_member = time_member;
-  if (!time_zone.empty()) rule.time_zone = time_zone == "UTC" ? "" : time_zone;
-  rule.format = format.value_or(rule.format);
-  rule.unknown = unknown.value_or(rule.unknown);
-  rule.time_unit_ns = time_unit_ns.value_or(rule.time_unit_ns);
-  rule.level = level.value_or(rule.level);
-  rule.flatten = flatten.value_or(rule.flatten);
-  rule.arrival_time = arrival_time.value_or(rule.arrival_time);
-  rule.keys = keys.value_or(rule.keys);
-  rule.points = points.value_or(rule.points);
-  if (sources) {
-    const std::set<std::string> names(sources->begin(), sources->end());
-    rule.sources.assign(names.begin(), names.end());
-  }
-  rule.source_key = source_key.value_or(rule.source_key);
-  return rule;
-}
-
 EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules, .noun = "the MQTT rule"}; }
 
 Bytes encode_rule(const MqttRule& rule) { return encode_record(rule, rule_fields); }
@@ -326,10 +302,11 @@ bool takes_time_member(const MqttRule& rule, const Table& table) {
 Status RuleChange::check(const MqttRule& changed, const TableRef& target) const {
   if (!target) return {};
   const Layout layout(target);
-  const Column* const value = column.empty() ? nullptr : target->find(column);
+  const std::string &column = changed.column, &time_member = changed.time_member;
+  const Column* const value = names_column ? target->find(column) : nullptr;
   if (value != nullptr && (value->kind == ColumnKind::partition_key || value->kind == ColumnKind::clustering))
     return fail(Errc::invalid, "the column " + excerpt(column) + " is part of the key: name a regular column");
-  if (time_member.empty() || layout.time == nullptr || layout.time->name == time_member ||
+  if (!names_time_member || layout.time == nullptr || layout.time->name == time_member ||
       takes_time_member(changed, *target))
     return {};
   return fail(Errc::invalid, "the member " + excerpt(time_member) +

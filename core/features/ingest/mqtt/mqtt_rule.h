@@ -8,6 +8,7 @@
 // Version 4 appends the count of sources, each sized, and the sized column for the source's name. It needs format version 5.
 #pragma once
 
+#include <functional>
 #include <span>
 #include <vector>
 
@@ -48,22 +49,13 @@ struct MqttRule {
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
 };
 
-// The settings that an administrator has given.
+// The settings that an administrator has given. They can be applied again, to a rule that has changed meanwhile.
 struct RuleChange {
-  MqttRule applied_to(MqttRule rule) const;
   Status check(const MqttRule& changed, const TableRef& target) const;  // Errc::invalid if it could not work there
 
   std::string filter;
-  std::string keyspace, table, column, time_member, time_zone;  // empty: not given. A keyspace replaces the table too
-  std::optional<PayloadFormat> format;
-  std::optional<UnknownNames> unknown;
-  std::optional<int64_t> time_unit_ns;
-  std::optional<Consistency> level;
-  std::optional<bool> flatten, arrival_time;
-  std::optional<std::vector<std::string>> keys;
-  std::optional<std::string> points;
-  std::optional<std::vector<std::string>> sources;
-  std::optional<std::string> source_key;
+  std::function<MqttRule(const MqttRule&)> applied_to;
+  bool names_column = false, names_time_member = false, names_unknown = false;  // whose defaults depend on the table
 };
 
 EntryKind rule_entries();

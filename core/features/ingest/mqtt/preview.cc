@@ -44,7 +44,7 @@ Result<MqttRule> previewed_rule(const Schema& schema, const CatalogEntries& entr
   const TableRef table = schema.table(rule.keyspace, rule.table);
   if (rule.column.empty()) rule.column = default_column(table);
   const bool starts_flattening = rule.flatten && !(before && before->flatten) && rule.unknown == UnknownNames::reject;
-  if (!change.unknown && (!table || starts_flattening)) rule.unknown = UnknownNames::add;
+  if (!change.names_unknown && (!table || starts_flattening)) rule.unknown = UnknownNames::add;
   if (before) TRY_STATUS(change.check(rule, table));
   TRY_STATUS(check_rule(rule, table));
   return rule;

@@ -184,18 +184,14 @@ Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& admi
   Catalog& catalog = node_.catalog();
   CO_TRY(const MqttRule before, find_rule(*catalog.entries(), change.filter));
   CO_TRY(const MqttRule wanted, with_existing_names(*catalog.schema(), change.applied_to(before)));
-  if (wanted != change.applied_to(before)) {
-    change.keyspace = wanted.keyspace;
-    change.table = wanted.table;
-  }
   CO_TRY_STATUS(check_other_rules(*catalog.entries(), wanted));
   CO_TRY_STATUS(change.check(wanted, catalog.schema()->table(wanted.keyspace, wanted.table)));
   CO_TRY(const bool created, co_await prepare_table(wanted, administrator));
-  if (!change.unknown && (created || (wanted.flatten && !before.flatten && before.unknown == UnknownNames::reject)))
-    change.unknown = UnknownNames::add;
-  EntryPlan plan = [&change](const Schema& schema, const CatalogEntries& entries) -> Result<SetEntry> {
-    TRY(MqttRule rule, find_rule(entries, change.filter));
-    rule = change.applied_to(std::move(rule));
+  const bool starts_flattening = wanted.flatten && !before.flatten && before.unknown == UnknownNames::reject;
+  EntryPlan plan = [&](const Schema& schema, const CatalogEntries& entries) -> Result<SetEntry> {
+    TRY(const MqttRule stored, find_rule(entries, change.filter));
+    TRY(MqttRule rule, with_existing_names(schema, change.applied_to(stored)));
+    if (!change.names_unknown && (created || starts_flattening)) rule.unknown = UnknownNames::add;
     TRY_STATUS(check_rule(rule, schema.table(rule.keyspace, rule.table)));
     TRY_STATUS(check_other_rules(entries, rule));
     return entry_of(rule);

@@ -2,8 +2,13 @@
 
 #include <doctest/doctest.h>
 
+#include "core/base/json.h"
+#include "net/admin/mqtt_requests.h"
+
 namespace ringlet::ingest {
 namespace {
+
+RuleChange change_of(const char* body) { return http::read_rule_change(http::JsonBody::parse(body)); }
 
 TEST_SUITE("mqtt rules") {
   TEST_CASE("a rule's bytes are frozen, and no part of them decodes") {
@@ -24,7 +29,7 @@ TEST_SUITE("mqtt rules") {
     CHECK(check_rule_format(rule, FormatVersion{3}));
     rule.flatten = false;
     CHECK_FALSE(check_rule_format(rule, FormatVersion{2}));
-    CHECK(check_rule_format(RuleChange{.time_zone = "UTC"}.applied_to(rule), FormatVersion{2}));
+    CHECK(check_rule_format(change_of(R"({"time_zone": "UTC"})").applied_to(rule), FormatVersion{2}));
 
     const CatalogEntries backup{{"mqtt/a/{b}", bytes}}, existing;
     for (const uint32_t active : {2U, 3U}) {
@@ -39,9 +44,8 @@ TEST_SUITE("mqtt rules") {
     const MqttRule plain{
         "a", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
     MqttRule rule = plain;
-    for (const RuleChange& change : {RuleChange{.filter = "a", .arrival_time = true},
-                                     RuleChange{.filter = "a", .keys = std::vector<std::string>{"id", "c"}},
-                                     RuleChange{.filter = "a", .points = "p"}}) {
+    for (const RuleChange& change : {change_of(R"({"arrival_time": true})"), change_of(R"({"key": ["id", "c"]})"),
+                                     change_of(R"({"points": "p"})")}) {
       CHECK_FALSE(check_rule_format(change.applied_to(plain), FormatVersion{3}));
       rule = change.applied_to(rule);
     }
@@ -55,8 +59,8 @@ TEST_SUITE("mqtt rules") {
     const MqttRule plain{
         "a", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
     MqttRule rule = plain;
-    for (const RuleChange& change : {RuleChange{.filter = "a", .sources = std::vector<std::string>{"s", "n", "s"}},
-                                     RuleChange{.filter = "a", .source_key = "b"}}) {
+    for (const RuleChange& change :
+         {change_of(R"({"sources": ["s", "n", "s"]})"), change_of(R"({"source_key": "b"})")}) {
       CHECK_FALSE(check_rule_format(change.applied_to(plain), FormatVersion{4}));
       rule = change.applied_to(rule);
     }
