@@ -5,7 +5,7 @@ import { ask } from "./node.js";
 import { many } from "./words.js";
 
 /**
- * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string, key: string[], points: string, arrival_time: boolean, sources: string[], source_key: string }} Settings
+ * @typedef {{ filter: string, keyspace: string, table: string | null, flatten: boolean, time_member: string, time_zone: string, unknown_members: string, key: string[], points: string, arrival_time: boolean, sources: string[], source_column: string }} Settings
  * @typedef {{ table: string, columns: { name: string, type: string, value: string, new: boolean }[] }} Row
  */
 
@@ -23,7 +23,7 @@ const defaults = {
   points: "",
   arrival_time: false,
   sources: [],
-  source_key: "",
+  source_column: "",
 };
 
 /** A topic that the filter matches. @param {string} filter */
@@ -130,9 +130,9 @@ export function ruleForm(rule) {
       { value: before.sources.join(", "), placeholder: "All" },
       "Separate several with commas. @listener stands for devices that publish straight to Ringlet.",
     ),
-    sourceKey = textField(
+    sourceColumn = textField(
       "Key column for the source's name",
-      { value: before.source_key },
+      { value: before.source_column },
       "Keeps apart devices that have the same topic at different brokers.",
     ),
     member = textField(
@@ -168,7 +168,7 @@ export function ruleForm(rule) {
     const always = {
       arrival_time: arrival.control.checked,
       sources: sources.value() === before.sources.join(", ") ? before.sources : wordsOf(sources),
-      source_key: sourceKey.value(),
+      source_column: sourceColumn.value(),
     };
     const names = key.value().split(",");
     const settings = {
@@ -197,7 +197,7 @@ export function ruleForm(rule) {
     arrival,
     zones,
     unknown,
-    folded("Several brokers", sources, sourceKey),
+    folded("Several brokers", sources, sourceColumn),
     sample,
   ];
   const made = form(

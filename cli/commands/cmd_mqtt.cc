@@ -52,8 +52,8 @@ std::string notes_on(const Json& rule, bool has_sources) {
     text += filter + " reads the member " + text_of(rule, "time_member") + " in " + text_of(rule, "time_zone") + "\n";
   if (const std::string sources = names_in(rule, "sources"); !sources.empty())
     text += filter + " takes messages only from " + sources + "\n";
-  if (rule.contains("source_key") && rule.at("source_key") != "")
-    text += filter + " stores the source's name as " + text_of(rule, "source_key") + "\n";
+  if (rule.contains("source_column") && rule.at("source_column") != "")
+    text += filter + " stores the source's name as " + text_of(rule, "source_column") + "\n";
   if (const std::string keys = names_in(rule, "key"); !keys.empty())
     text += filter + " tells series apart by " + keys + "\n";
   if (rule.contains("points") && rule.at("points") != "")
@@ -137,12 +137,12 @@ bool has_one_target(const MqttWork& work) {
 Status check_release(const MqttWork& work) {
   const RuleFlags& flags = work.rule;
   const bool names_series = flags.has("--arrival-time") || flags.has("--key") || !flags.text("--points").empty();
-  const bool names_source = flags.has("--source") || flags.has("--source-key");
+  const bool names_source = flags.has("--source") || flags.has("--source-column");
   if (!names_source && !names_series && !flags.has("--flatten") && flags.text("--time-zone").empty()) return {};
   TRY(const auto answer, ask_admin(work.admin.address, "GET", "/api/v1/mqtt"));
   const Json rules = Json::parse(answer, nullptr, false);
   if (names_source && !rules.contains("missing_values"))
-    return fail(Errc::invalid, "the node's release has neither --source nor --source-key: upgrade it first");
+    return fail(Errc::invalid, "the node's release has neither --source nor --source-column: upgrade it first");
   if (rules.contains(names_series ? "suggestions" : "skipped_members")) return {};
   return fail(Errc::invalid, names_series
                                  ? "the node's release lacks --key, --points and --arrival-time: upgrade it first"
@@ -192,7 +192,7 @@ void add_mqtt(CommandLine& line) {
         "store what is published to topics such as plant/north/temperature"},
        {"ringlet mqtt source add plant --url mqtt://127.0.0.1", "receive the rules' topics from a broker"},
        {"ringlet mqtt add meters --table plant.meters --key id", "keep devices that share a topic apart"},
-       {"ringlet mqtt add 'tele/{device}/SENSOR' --table plant.power --source-key broker",
+       {"ringlet mqtt add 'tele/{device}/SENSOR' --table plant.power --source-column broker",
         "keep devices at different brokers apart"},
        {"ringlet mqtt set 'plant/{site}/{sensor}' --flatten", "store nested JSON in columns from now on"},
        {"ringlet mqtt rejected", "show why messages were not stored"}});

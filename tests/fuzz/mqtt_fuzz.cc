@@ -90,7 +90,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
        .keys = {"id"},
        .points = "a_b",
        .arrival_time = data[0] % 3 == 0,
-       .source_key = data[0] % 5 == 0 ? "source" : ""},
+       .source_column = data[0] % 5 == 0 ? "source" : ""},
       {.filter = "g/{a}",
        .keyspace = "k",
        .table = "own",

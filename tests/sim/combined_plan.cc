@@ -111,7 +111,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "payloads", {"plain", "as devices send them"}},
       {kScene, "shared topic", {kUnset, kUnset, "with device times", "with arrival times"}},
       {kScene, "broker", {kUnset, kUnset, kUnset, "MQTT 5", "MQTT 3.1.1"}},
-      {kScene, "broker rules", {kUnset, "bound", "bound, with a source key", "shared, with a source key"}},
+      {kScene, "broker rules", {kUnset, "bound", "bound, with a source column", "shared, with a source column"}},
       {kScene, "meter", {kUnset, kUnset, "yes", "with keyspace retention"}},
       {kScene, "series length", {"long", "short", "long and short"}},
       {kScene, "rows", {"dense", "sparse", "large"}},

@@ -201,7 +201,7 @@ class SourceFeature final : public Feature {
   Task<Status> add_rule(Node& node, std::string filter) const {
     ingest::MqttRule rule{.filter = shared(filter), .keyspace = "broker", .table = "t", .level = Consistency::quorum};
     if (rules_are("bound")) rule.sources = {"plant"};
-    if (rules_are("source key")) rule.source_key = "source";
+    if (rules_are("source column")) rule.source_column = "source";
     CO_TRY_STATUS(co_await node.service<ingest::MqttIngest>().add_rule(rule, ingest::UnknownNames::add, {}));
     co_return Status{};
   }

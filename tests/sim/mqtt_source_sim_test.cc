@@ -187,7 +187,7 @@ TEST_SUITE("mqtt sources") {
         s.publish(2);
         co_await s.wait(15);
         CHECK(s.finding("mqtt_series_mixed").contains("s.t from plant and second"));
-        co_await s.change_rule(R"({"filter": "d/{id}", "keyspace": "s", "table": "apart", "source_key": "broker"})");
+        co_await s.change_rule(R"({"filter": "d/{id}", "keyspace": "s", "table": "apart", "source_column": "broker"})");
         s.publish(3);
         s.broker.publish("d/a", "7", true);
         co_await s.wait(15);

@@ -71,7 +71,7 @@ std::optional<Finding> find_series_mixed(Node& node) {
   if (places.empty()) return {};
   return make_finding(HealthLevel::warn, "Two MQTT sources filled the same series in the last hour.",
                       "Their readings are mixed, so charts, totals and alerts can be wrong: " + places + ".",
-                      "If these are different devices, run `ringlet mqtt set FILTER --source-key source --table "
+                      "If these are different devices, run `ringlet mqtt set FILTER --source-column source --table "
                       "KEYSPACE.NEW_TABLE`. If they are the same, bind the rule to one source with `--source NAME`.");
 }
 

@@ -61,11 +61,11 @@ void serialize(Archive& archive, ingest::MqttRule& rule) {
                  "take messages only from this source, or from @listener; repeat it for several (default: all)",
                  {},
                  {"--no-source", "take messages from every source and the listener again"}}),
-      setting("source_key", rule.source_key, "The key column or tag that gets the source's name. Default: none.")
-          .stored_if(!rule.source_key.empty())
-          .flag({.name = "--source-key",
+      setting("source_column", rule.source_column, "The key column or tag that gets the source's name. Default: none.")
+          .stored_if(!rule.source_column.empty())
+          .flag({.name = "--source-column",
                  .value = "COLUMN",
-                 .opposite = {"--no-source-key", "do not store the source's name"}}),
+                 .opposite = {"--no-source-column", "do not store the source's name"}}),
       setting("arrival_time", rule.arrival_time, "Store the time of arrival, and ignore the device's clock.")
           .flag({.name = "--arrival-time", .opposite = {"--no-arrival-time", "use the device's clock again"}}),
       setting("time_member", rule.time_member, "The JSON member that holds the time. Default: `time`.")

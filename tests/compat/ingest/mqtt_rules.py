@@ -18,7 +18,7 @@ def wait_for_sources(node: Server, filters: dict[str, list[str]]) -> None:
 
 @test
 def two_brokers() -> None:
-    """Two brokers with one topic are a finding, and a source key or a binding keeps their series apart"""
+    """Two brokers with one topic are a finding, and a source column or a binding keeps their series apart"""
     with Server(host=HOST) as node, (north := Broker(node, host=HOST)).run(), (south := Broker(node, host=OTHER_HOST)).run(), \
             Publisher(north) as first, Publisher(south) as second:
         def publish() -> None:
@@ -34,8 +34,8 @@ def two_brokers() -> None:
         publish()
         until("the series is reported", lambda: "mqtt_series_mixed" in findings(node))
 
-        refused(node.command("mqtt", "set", "tele/{device}", "--source-key", "broker"), "new table")
-        node.mqtt("set", "tele/{device}", "--source-key", "broker", "--table", "plant.apart")
+        refused(node.command("mqtt", "set", "tele/{device}", "--source-column", "broker"), "new table")
+        node.mqtt("set", "tele/{device}", "--source-column", "broker", "--table", "plant.apart")
         publish()
         totals = "SELECT broker, increase(kwh) FROM plant.apart GROUP BY broker, device"
         until("both are stored", lambda: node.values("SELECT count(*) FROM plant.apart") == [(6,)])

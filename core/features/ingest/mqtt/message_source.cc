@@ -171,7 +171,7 @@ bool MessageSource::add_message(Message& message, Batch& batch) {
   match_topic(rule.filter, message.topic, tags_);
   if (table_ && table_->find("topic") != nullptr && std::ranges::count(tags_, "topic", &Tag::name) == 0)
     tags_.push_back({"topic", message.topic});
-  if (!rule.source_key.empty()) tags_.push_back({rule.source_key, source_name_});
+  if (!rule.source_column.empty()) tags_.push_back({rule.source_column, source_name_});
   Destination to{rule.keyspace, rule.table, message.topic, tags_, rule.unknown};
   const std::string_view payload = trimmed_payload(message.payload);
   const PayloadFormat format = format_of(rule, table_.get(), payload);

@@ -32,7 +32,7 @@ bool needs_second_version(const MqttRule& rule) { return rule.flatten || !rule.t
 bool needs_third_version(const MqttRule& rule) {
   return rule.arrival_time || !rule.keys.empty() || !rule.points.empty();
 }
-bool needs_fourth_version(const MqttRule& rule) { return !rule.sources.empty() || !rule.source_key.empty(); }
+bool needs_fourth_version(const MqttRule& rule) { return !rule.sources.empty() || !rule.source_column.empty(); }
 
 uint8_t oldest_version_for(const MqttRule& rule) {
   if (needs_fourth_version(rule)) return 4;
@@ -57,11 +57,11 @@ void rule_fields(Fields& f, MqttRule& rule) {
   f(rule.keys, rule.points);
   f.require(rule.keys.size() <= kKeyMembersMax);
   if (version < 4) return;
-  f(rule.sources, rule.source_key);
+  f(rule.sources, rule.source_column);
   f.require(rule.sources.size() <= kRuleSourcesMax);
 }
 
-// The names that a rule gives a meaning, apart from those of its key members and its source key.
+// The names that a rule gives a meaning, apart from those of its key members and its source column.
 std::vector<std::string_view> names_in_use(const MqttRule& rule) {
   std::vector<std::string_view> names = named_levels(rule.filter);
   names.insert(names.end(),
@@ -72,12 +72,13 @@ std::vector<std::string_view> names_in_use(const MqttRule& rule) {
 Status check_source_settings_of(const MqttRule& rule) {
   if (rule.sources.size() > kRuleSourcesMax)
     return fail(Errc::invalid, "a rule has at most " + std::to_string(kRuleSourcesMax) + " sources: name fewer");
-  if (rule.source_key.empty()) return {};
-  TRY_STATUS(check_name(rule.source_key, "source key"));
-  if (std::ranges::count(names_in_use(rule), rule.source_key) + std::ranges::count(rule.keys, rule.source_key) == 0)
+  if (rule.source_column.empty()) return {};
+  TRY_STATUS(check_name(rule.source_column, "source column"));
+  if (std::ranges::count(names_in_use(rule), rule.source_column) + std::ranges::count(rule.keys, rule.source_column) ==
+      0)
     return {};
-  return fail(Errc::invalid, "the source's name cannot be stored as " + excerpt(rule.source_key) +
-                                 ", because the rule already uses that name: choose another with --source-key");
+  return fail(Errc::invalid, "the source's name cannot be stored as " + excerpt(rule.source_column) +
+                                 ", because the rule already uses that name: choose another with --source-column");
 }
 
 Status check_members(const MqttRule& rule) {
@@ -104,7 +105,7 @@ Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
   const Table& table = *layout.table;
   const std::string name = table.keyspace + "." + table.name;
   std::vector<std::string> keys = rule.keys;
-  if (!rule.source_key.empty()) keys.push_back(rule.source_key);
+  if (!rule.source_column.empty()) keys.push_back(rule.source_column);
   for (const std::string& key : keys) {
     const Column* const column = table.find(layout.column_name(key, true));
     if (layout.is_standard) {
@@ -114,7 +115,7 @@ Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
     if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_)
       return fail(Errc::invalid, "the primary key of " + name + " has no column " + excerpt(key) +
                                      ", and cannot change: name a new table with --table, which the rule then creates");
-    if (key == rule.source_key && !is_text(column->type->kind))
+    if (key == rule.source_column && !is_text(column->type->kind))
       return fail(Errc::invalid, "the column " + excerpt(key) + " of " + name +
                                      " cannot hold the source's name, because it is not text: name a new table");
     if (!series::describe(table).is_key(*column))
@@ -130,7 +131,7 @@ std::unexpected<Error> already_matched_by(const std::string& filter, const MqttR
       "the rule " + filter + " already matches these topics: change it with `ringlet mqtt set`, or remove it first";
   if (!rule.sources.empty())
     text +=
-        ". To keep sources apart, give that rule --source-key. For a table for each, bind both rules to different "
+        ". To keep sources apart, give that rule --source-column. For a table for each, bind both rules to different "
         "sources, and give a level of this filter another name";
   return fail(Errc::exists, std::move(text));
 }
@@ -250,7 +251,7 @@ const MqttRule* rule_for(std::span<const MqttRule> rules, std::string_view sourc
 Result<TableNeeds> table_for(const MqttRule& rule) {
   std::vector<std::string_view> keys = named_levels(rule.filter);
   if (keys.empty() || has_unnamed_wildcard(rule.filter)) keys.emplace_back("topic");
-  if (!rule.source_key.empty()) keys.insert(keys.begin(), rule.source_key);
+  if (!rule.source_column.empty()) keys.insert(keys.begin(), rule.source_column);
   keys.insert(keys.end(), rule.keys.begin(), rule.keys.end());
   auto table = std::make_shared<Table>(*standard_table(rule.keyspace, rule.table));
   table->partition_key.clear();
@@ -347,7 +348,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
   if (rule.unknown != UnknownNames::add && table->find(rule.column) == nullptr)
     return fail(Errc::invalid, name + " has no column " + excerpt(rule.column) + ": choose one with --column");
   for (const Layout::Key& key : layout.keys)
-    if (key.source == KeySource::name && key.column->name != "topic" && key.column->name != rule.source_key &&
+    if (key.source == KeySource::name && key.column->name != "topic" && key.column->name != rule.source_column &&
         std::ranges::count(levels, key.column->name) == 0)
       return fail(Errc::invalid,
                   "no level of the filter fills the key column " + excerpt(key.column->name) + " of " + name);
@@ -356,7 +357,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
 
 Status check_rule_format(const MqttRule& rule, FormatVersion active) {
   if (needs_fourth_version(rule))
-    return require_format(active, kFourthVersionFormat, "an MQTT rule with --source or --source-key");
+    return require_format(active, kFourthVersionFormat, "an MQTT rule with --source or --source-column");
   if (needs_third_version(rule))
     return require_format(active, kThirdVersionFormat, "an MQTT rule with --key, --points or --arrival-time");
   if (!needs_second_version(rule)) return {};

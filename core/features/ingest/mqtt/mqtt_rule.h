@@ -44,7 +44,7 @@ struct MqttRule {
   std::string points = {};                // the member whose array holds the points; empty: none
   bool arrival_time = false;              // times in payloads are ignored
   std::vector<std::string> sources = {};  // sorted, without repeats. None: every source and the listener
-  std::string source_key = {};            // the key column or tag that gets the source's name; empty: none
+  std::string source_column = {};         // the key column or tag that gets the source's name; empty: none
 
   friend bool operator==(const MqttRule&, const MqttRule&) = default;
 };
@@ -75,7 +75,7 @@ bool filters_overlap(std::string_view a, std::string_view b);  // some topic mat
 const MqttRule* rule_for(std::span<const MqttRule> rules, std::string_view source, std::string_view topic,
                          std::vector<Tag>& scratch);
 
-// The table that a rule creates. Its partition key is the source key, the named levels, `topic` unless they identify the topic,
+// The table that a rule creates. Its partition key is the source column, the named levels, `topic` unless they identify the topic,
 // and the key members.
 Result<TableNeeds> table_for(const MqttRule& rule);
 const Column* only_column(const Table& table);      // the only regular one apart from its siblings, or null

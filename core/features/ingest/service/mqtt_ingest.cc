@@ -92,7 +92,7 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
     if (index >= done || current != rules_) continue;
     const MqttRule& rule = (*current)[messages[index].rule];
     const std::string& topic = messages[index].topic;
-    suggestions_[rule.filter].note(rule.source_key.empty() ? topic : publisher.source + '/' + topic, clues, now);
+    suggestions_[rule.filter].note(rule.source_column.empty() ? topic : publisher.source + '/' + topic, clues, now);
   }
   for (const Message& message : messages.first(done)) {
     if (message.is_skipped) continue;

@@ -27,7 +27,7 @@ uint32_t payload_hash(const Message& message) { return static_cast<uint32_t>(has
 uint64_t topic_key_of(const Schema& schema, const MqttRule& rule, const std::string& topic, std::string_view source) {
   const TableRef table = schema.table(rule.keyspace, rule.table);
   const uint64_t key = hash64(topic, table ? hash64(table->id.bytes()) : hash64(rule.keyspace));
-  return rule.source_key.empty() ? key : hash64(source, key);
+  return rule.source_column.empty() ? key : hash64(source, key);
 }
 
 Bytes topic_key_cell(uint64_t key) {

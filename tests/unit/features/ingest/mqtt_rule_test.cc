@@ -55,12 +55,12 @@ TEST_SUITE("mqtt rules") {
     CHECK(decode_rule("a", bytes) == rule);
     for (size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(decode_rule("a", bytes.substr(0, size)));
   }
-  TEST_CASE("a rule with sources or a source key has version 4, which waits for format version 5") {
+  TEST_CASE("a rule with sources or a source column has version 4, which waits for format version 5") {
     const MqttRule plain{
         "a", "k", "t", "v", "ts", PayloadFormat::json, UnknownNames::ignore, 1000, Consistency::quorum};
     MqttRule rule = plain;
     for (const RuleChange& change :
-         {change_of(R"({"sources": ["s", "n", "s"]})"), change_of(R"({"source_key": "b"})")}) {
+         {change_of(R"({"sources": ["s", "n", "s"]})"), change_of(R"({"source_column": "b"})")}) {
       CHECK_FALSE(check_rule_format(change.applied_to(plain), FormatVersion{4}));
       rule = change.applied_to(rule);
     }
