@@ -12,7 +12,7 @@
 
 namespace ringlet::http {
 
-// Like "the alert low", "the tile roof" and "the roll-up k.t_1h", including the readers of roll-ups. Without a table, of the whole keyspace.
+// Like "the alert low", "the tile roof" and "the roll-up k.t_3600s", including the readers of roll-ups. Without a table, of the whole keyspace.
 std::vector<std::string> readers_of_table(const CatalogState& state, const std::string& keyspace,
                                           const std::string& table);
 

@@ -32,6 +32,7 @@ def two_brokers() -> None:
         node.mqtt("source", "add", "south", "--url", south.url)
         wait_for_sources(node, {"north": ["tele/+"], "south": ["tele/+"]})
         publish()
+        until("all are stored", lambda: node.values("SELECT count(*) FROM plant.mixed") == [(6,)])
         until("the series is reported", lambda: "mqtt_series_mixed" in findings(node))
 
         refused(node.command("mqtt", "set", "tele/{device}", "--source-column", "broker"), "new table")
@@ -61,10 +62,10 @@ def narrower_rule() -> None:
         assert done(node.command("mqtt", "add", "solar/{customer}/pump", "--table", "solar.pump")).err == ""
         done(node.command("alert", "add", "low", "--table", "solar.pump", "--column", "value", "--below", "1"))
         done(node.command("rollup", "add", "solar.pump", "--every", "1h"))
-        tile = {"name": "pressure", "keyspace": "solar", "table": "pump", "column": "value"}
+        tile = {"name": "pressure", "keyspace": "solar", "table": "pump", "columns": ["value"], "series": [{"key": {"customer": "a"}}]}
         node.request("POST", "/api/v1/overview/tiles", json.dumps(tile), {"Content-Type": "application/json"}).has(200)
         warning = done(node.command("mqtt", "add", "solar/a/pump", "--table", "a.pump")).err
-        for part in ("solar.pump no longer gets the topics solar/a/pump", "the alert low", "the tile pressure", "the roll-up solar.pump_1h"):
+        for part in ("solar.pump no longer gets the topics solar/a/pump", "the alert low", "the tile pressure", "the roll-up solar.pump_3600s"):
             assert part in warning, warning
         assert done(node.command("mqtt", "add", "solar/#", "--table", "solar.rest")).err == ""
 
@@ -73,9 +74,9 @@ def narrower_rule() -> None:
 def capitals() -> None:
     """A rule fills the table whose name differs only in case, and twins are a finding"""
     with Server(host=HOST) as node:
+        node.mqtt("add", "first", "--table", "plant.first")
         file = node.folder / "setup.toml"
-        file.write_text("""[[mqtt_rule]]\nfilter = "first"\nkeyspace = "plant"\ntable = "first"
-[[table]]\ncql = "CREATE TABLE plant.ColdRooms (room text, time timestamp, value double, PRIMARY KEY (room, time))"
+        file.write_text("""[[table]]\ncql = "CREATE TABLE plant.ColdRooms (room text, time timestamp, value double, PRIMARY KEY (room, time))"
 [[mqtt_rule]]\nfilter = "cold/{room}"\nkeyspace = "plant"\ntable = "ColdRooms"\n""")
         done(node.command("setup", "apply", file))
         assert "only in case" in done(node.command("mqtt", "add", "cool/{room}", "--table", "Plant.COLDROOMS")).err
