@@ -69,7 +69,7 @@ void serialize(Archive& archive, ingest::SourceOverview& one) {
       shown("client_id_in_use", one.source.client_id()),
       shown("protocol_in_use", status.version == 0 ? "" : name_of_choice(kSourceProtocols, {0, 5, 4}, status.version)),
       shown("stored", status.stored), shown("rejected", status.rejected), shown("repeats", status.repeats),
-      shown("ignored", status.ignored));
+      shown("ignored", status.ignored), shown("filters", std::vector(one.filters.begin(), one.filters.end())));
 }
 
 namespace {
@@ -133,8 +133,8 @@ Result<ingest::SourceSettings> wanted_source(const JsonBody& body, const ingest:
 
 Task<Response> list_sources(Node& node) {
   const auto& service = node.service<ingest::MqttSources>();
-  SourcesListing listing{.filters = {service.filters().begin(), service.filters().end()},
-                         .sources = service.overview()};
+  const ingest::Filters filters = service.filters();
+  SourcesListing listing{.filters = {filters.begin(), filters.end()}, .sources = service.overview()};
   for (const Reminder& loss : service.lost_sessions()) listing.losses.push_back(loss.text);
   co_return Response{.body = dump(json_of(listing))};
 }
@@ -178,7 +178,8 @@ void add_mqtt_source_requests(Routes& routes, Node& node) {
                    "secrets, its `state` "
                    "(`connecting`, `subscribed`, `failing` or `paused`), `error`, `warning`, the `node` that holds the "
                    "session, "
-                   "`client_id_in_use` and `protocol_in_use`. It counts the messages that were `stored`, `rejected`, "
+                   "its own `filters`, `client_id_in_use` and `protocol_in_use`. It counts the messages that were "
+                   "`stored`, `rejected`, "
                    "`repeats` of "
                    "retained ones, or `ignored` because no rule matches, since the ring's nodes were last all down. "
                    "`losses` has a sentence for each lost session or abandoned queue that is not dismissed."),
