@@ -292,7 +292,8 @@ TEST_SUITE("delivery") {
                                          .body_template = R"({"title": "{{text}}", "key": "k3y", "n": {{value}}})"});
     CHECK_EQ(excerpt.of(" 404 /bot12:aaf-XYZZY/77/sendMessage?k=abc\r\n"), "404 /***:***-***/***/sendMessage?***=***");
     CHECK_EQ(excerpt.of("bWU6c2VzYW1l bWU6c2VzY sesame"), "*** *** ***");
-    CHECK_EQ(excerpt.of("hush%204711 aHVzaCA0NzEx AHUAaHVzaCA0NzEx"), "***%*** *** ***");
+    CHECK_EQ(excerpt.of("hush%204711 aHVzaCA0NzEx AHUAaHVzaCA0NzEx"), "*** *** *** ***");
+    CHECK_EQ(excerpt.of("xyzzy%2F77"), "***/***");
     CHECK_EQ(excerpt.of("title: text is required, key k3y"), "title: text is required, key ***");
     CHECK_EQ(excerpt.of("a\x1B[2J\xFF").find_first_of("\x1B\xFF"), std::string::npos);
     CHECK_EQ(excerpt.of(std::string(298, '.') + " sesame" + std::string(9000, '.')), std::string(298, '.') + " *...");
