@@ -8,18 +8,19 @@
 #include "core/data/time_zone.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/topic_levels.h"
+#include "core/features/ingest/schema/conversion.h"
 #include "core/features/ingest/schema/names.h"
 
 namespace ringlet::ingest {
 namespace {
 
-constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4};
+constexpr FormatVersion kSecondVersionFormat{3}, kThirdVersionFormat{4}, kFourthVersionFormat{5};
 constexpr size_t kFilterBytesMax = kCatalogEntryNameBytesMax - kMqttEntryPrefix.size();
 
 // Equal for filters that match the same topics, and smaller for the one that is tried first.
 std::string precedence_of(std::string_view filter) {
   std::string key;
-  for (Levels levels(filter); !levels.done();) {
+  for (Levels levels(without_share(filter)); !levels.done();) {
     const std::string_view level = levels.next();
     key += level == "#" ? "3" : level == "+" || is_named(level) ? "2" : "1" + std::string(level);
     key += '/';
@@ -31,9 +32,16 @@ bool needs_second_version(const MqttRule& rule) { return rule.flatten || !rule.t
 bool needs_third_version(const MqttRule& rule) {
   return rule.arrival_time || !rule.keys.empty() || !rule.points.empty();
 }
+bool needs_fourth_version(const MqttRule& rule) { return !rule.sources.empty() || !rule.source_column.empty(); }
+
+uint8_t oldest_version_for(const MqttRule& rule) {
+  if (needs_fourth_version(rule)) return 4;
+  if (needs_third_version(rule)) return 3;
+  return needs_second_version(rule) ? 2 : 1;
+}
 
 void rule_fields(Fields& f, MqttRule& rule) {
-  const uint8_t version = f.version(needs_third_version(rule) ? 3 : needs_second_version(rule) ? 2 : 1, 1, 3);
+  const uint8_t version = f.version(oldest_version_for(rule), 1, 4);
   f(rule.keyspace, rule.table, rule.column, rule.time_member);
   f.choice(rule.format, PayloadFormat::line);
   f.choice(rule.unknown, UnknownNames::add);
@@ -48,6 +56,29 @@ void rule_fields(Fields& f, MqttRule& rule) {
   f.flags({&rule.arrival_time});
   f(rule.keys, rule.points);
   f.require(rule.keys.size() <= kKeyMembersMax);
+  if (version < 4) return;
+  f(rule.sources, rule.source_column);
+  f.require(rule.sources.size() <= kRuleSourcesMax);
+}
+
+// The names that a rule gives a meaning, apart from those of its key members and its source column.
+std::vector<std::string_view> names_in_use(const MqttRule& rule) {
+  std::vector<std::string_view> names = named_levels(rule.filter);
+  names.insert(names.end(),
+               {"topic", series::kTimeColumn, series::kNanosColumn, rule.time_member, rule.column, rule.points});
+  return names;
+}
+
+Status check_source_settings_of(const MqttRule& rule) {
+  if (rule.sources.size() > kRuleSourcesMax)
+    return fail(Errc::invalid, "a rule has at most " + std::to_string(kRuleSourcesMax) + " sources: name fewer");
+  if (rule.source_column.empty()) return {};
+  TRY_STATUS(check_name(rule.source_column, "source column"));
+  if (std::ranges::count(names_in_use(rule), rule.source_column) + std::ranges::count(rule.keys, rule.source_column) ==
+      0)
+    return {};
+  return fail(Errc::invalid, "the source's name cannot be stored as " + excerpt(rule.source_column) +
+                                 ", because the rule already uses that name: choose another with --source-column");
 }
 
 Status check_members(const MqttRule& rule) {
@@ -57,9 +88,7 @@ Status check_members(const MqttRule& rule) {
   if (!rule.points.empty()) TRY_STATUS(check_name(rule.points, "points member"));
   if (rule.keys.size() > kKeyMembersMax)
     return fail(Errc::invalid, "a rule has at most " + std::to_string(kKeyMembersMax) + " key members: name fewer");
-  std::vector<std::string_view> taken = named_levels(rule.filter);
-  taken.insert(taken.end(),
-               {"topic", series::kTimeColumn, series::kNanosColumn, rule.time_member, rule.column, rule.points});
+  std::vector<std::string_view> taken = names_in_use(rule);
   for (const std::string& key : rule.keys) {
     TRY_STATUS(check_name(key, "key member"));
     if (std::ranges::count(taken, key) > 0)
@@ -75,7 +104,9 @@ Status check_members(const MqttRule& rule) {
 Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
   const Table& table = *layout.table;
   const std::string name = table.keyspace + "." + table.name;
-  for (const std::string& key : rule.keys) {
+  std::vector<std::string> keys = rule.keys;
+  if (!rule.source_column.empty()) keys.push_back(rule.source_column);
+  for (const std::string& key : keys) {
     const Column* const column = table.find(layout.column_name(key, true));
     if (layout.is_standard) {
       if (column != nullptr || rule.unknown == UnknownNames::add) continue;
@@ -84,12 +115,25 @@ Status check_holds_keys(const MqttRule& rule, const Layout& layout) {
     if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_)
       return fail(Errc::invalid, "the primary key of " + name + " has no column " + excerpt(key) +
                                      ", and cannot change: name a new table with --table, which the rule then creates");
+    if (key == rule.source_column && !is_text(column->type->kind))
+      return fail(Errc::invalid, "the column " + excerpt(key) + " of " + name +
+                                     " cannot hold the source's name, because it is not text: name a new table");
     if (!series::describe(table).is_key(*column))
       return fail(Errc::invalid, "the column " + excerpt(key) + " does not identify a series of " + name +
                                      ": create or alter that table with the option `series`, as `ringlet manual "
                                      "languages series-tags-and-fields` shows");
   }
   return {};
+}
+
+std::unexpected<Error> already_matched_by(const std::string& filter, const MqttRule& rule) {
+  std::string text =
+      "the rule " + filter + " already matches these topics: change it with `ringlet mqtt set`, or remove it first";
+  if (!rule.sources.empty())
+    text +=
+        ". To keep sources apart, give that rule --source-column. For a table for each, bind both rules to different "
+        "sources, and give a level of this filter another name";
+  return fail(Errc::exists, std::move(text));
 }
 
 void restore_rules(const EntryRestore& restore) {
@@ -107,22 +151,12 @@ void restore_rules(const EntryRestore& restore) {
 
 }  // namespace
 
-MqttRule RuleChange::applied_to(MqttRule rule) const {
-  rule.filter = filter;
-  if (!keyspace.empty()) rule.keyspace = keyspace;
-  if (!keyspace.empty() || !table.empty()) rule.table = table;
-  if (!column.empty()) rule.column = column;
-  if (!time_member.empty()) rule.time_member = time_member;
-  if (!time_zone.empty()) rule.time_zone = time_zone == "UTC" ? "" : time_zone;
-  rule.format = format.value_or(rule.format);
-  rule.unknown = unknown.value_or(rule.unknown);
-  rule.time_unit_ns = time_unit_ns.value_or(rule.time_unit_ns);
-  rule.level = level.value_or(rule.level);
-  rule.flatten = flatten.value_or(rule.flatten);
-  rule.arrival_time = arrival_time.value_or(rule.arrival_time);
-  rule.keys = keys.value_or(rule.keys);
-  rule.points = points.value_or(rule.points);
-  return rule;
+bool MqttRule::applies_to(std::string_view source) const {
+  return sources.empty() || std::ranges::find(sources, source) != sources.end();
+}
+
+bool MqttRule::shares_source_with(const MqttRule& other) const {
+  return sources.empty() || std::ranges::any_of(sources, [&other](const auto& name) { return other.applies_to(name); });
 }
 
 EntryKind rule_entries() { return {.prefix = kMqttEntryPrefix, .restore = restore_rules, .noun = "the MQTT rule"}; }
@@ -138,7 +172,7 @@ Result<MqttRule> decode_rule(std::string_view filter, BytesView bytes) {
 
 std::vector<MqttRule> rules_in(const CatalogEntries& entries) {
   const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
-  std::map<std::string, std::string> filters;
+  std::multimap<std::string, std::string> filters;
   for (const auto& entry : stored) filters.emplace(precedence_of(entry.first), entry.first);
   std::vector<MqttRule> rules;
   for (const auto& [precedence, filter] : filters)
@@ -177,6 +211,7 @@ bool has_unnamed_wildcard(std::string_view filter) { return filter.find_first_of
 
 bool match_topic(std::string_view filter, std::string_view topic, std::vector<Tag>& tags) {
   tags.clear();
+  filter = without_share(filter);
   if (topic.starts_with('$') && !filter.starts_with('$')) return false;
   Levels wanted(filter), given(topic);
   while (!wanted.done()) {
@@ -192,9 +227,31 @@ bool match_topic(std::string_view filter, std::string_view topic, std::vector<Ta
   return given.done();
 }
 
+bool filters_overlap(std::string_view a, std::string_view b) {
+  a = without_share(a);
+  b = without_share(b);
+  if (a.starts_with('$') != b.starts_with('$')) return false;
+  const auto is_wildcard = [](std::string_view level) { return level == "+" || is_named(level); };
+  for (Levels left(a), right(b); !left.done() || !right.done();) {
+    const bool has_ended = left.done() || right.done();
+    const std::string_view one = left.next(), other = right.next();
+    if (one == "#" || other == "#") return true;
+    if (has_ended || (one != other && !is_wildcard(one) && !is_wildcard(other))) return false;
+  }
+  return true;
+}
+
+const MqttRule* rule_for(std::span<const MqttRule> rules, std::string_view source, std::string_view topic,
+                         std::vector<Tag>& scratch) {
+  for (const MqttRule& rule : rules)
+    if (rule.applies_to(source) && match_topic(rule.filter, topic, scratch)) return &rule;
+  return nullptr;
+}
+
 Result<TableNeeds> table_for(const MqttRule& rule) {
   std::vector<std::string_view> keys = named_levels(rule.filter);
   if (keys.empty() || has_unnamed_wildcard(rule.filter)) keys.emplace_back("topic");
+  if (!rule.source_column.empty()) keys.insert(keys.begin(), rule.source_column);
   keys.insert(keys.end(), rule.keys.begin(), rule.keys.end());
   auto table = std::make_shared<Table>(*standard_table(rule.keyspace, rule.table));
   table->partition_key.clear();
@@ -246,10 +303,11 @@ bool takes_time_member(const MqttRule& rule, const Table& table) {
 Status RuleChange::check(const MqttRule& changed, const TableRef& target) const {
   if (!target) return {};
   const Layout layout(target);
-  const Column* const value = column.empty() ? nullptr : target->find(column);
+  const std::string &column = changed.column, &time_member = changed.time_member;
+  const Column* const value = names_column ? target->find(column) : nullptr;
   if (value != nullptr && (value->kind == ColumnKind::partition_key || value->kind == ColumnKind::clustering))
     return fail(Errc::invalid, "the column " + excerpt(column) + " is part of the key: name a regular column");
-  if (time_member.empty() || layout.time == nullptr || layout.time->name == time_member ||
+  if (!names_time_member || layout.time == nullptr || layout.time->name == time_member ||
       takes_time_member(changed, *target))
     return {};
   return fail(Errc::invalid, "the member " + excerpt(time_member) +
@@ -274,6 +332,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
     return fail(Errc::invalid,
                 "the time zone " + excerpt(rule.time_zone) + " is unknown: write a name such as Europe/Berlin");
   TRY_STATUS(check_members(rule));
+  TRY_STATUS(check_source_settings_of(rule));
   if (!table) return {};
   TRY_STATUS(check_takes_points(*table));
   const Layout layout(table);
@@ -289,7 +348,7 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
   if (rule.unknown != UnknownNames::add && table->find(rule.column) == nullptr)
     return fail(Errc::invalid, name + " has no column " + excerpt(rule.column) + ": choose one with --column");
   for (const Layout::Key& key : layout.keys)
-    if (key.source == KeySource::name && key.column->name != "topic" &&
+    if (key.source == KeySource::name && key.column->name != "topic" && key.column->name != rule.source_column &&
         std::ranges::count(levels, key.column->name) == 0)
       return fail(Errc::invalid,
                   "no level of the filter fills the key column " + excerpt(key.column->name) + " of " + name);
@@ -297,10 +356,18 @@ Status check_rule(const MqttRule& rule, const TableRef& table) {
 }
 
 Status check_rule_format(const MqttRule& rule, FormatVersion active) {
+  if (needs_fourth_version(rule))
+    return require_format(active, kFourthVersionFormat, "an MQTT rule with --source or --source-column");
   if (needs_third_version(rule))
     return require_format(active, kThirdVersionFormat, "an MQTT rule with --key, --points or --arrival-time");
   if (!needs_second_version(rule)) return {};
   return require_format(active, kSecondVersionFormat, "an MQTT rule that flattens or has a time zone");
+}
+
+// An earlier release acknowledges and discards the messages of a shared subscription.
+Status check_share_format(const CatalogEntries& entries, const MqttRule& rule, FormatVersion active) {
+  if (share_prefix(rule.filter).empty() || find_rule(entries, rule.filter)) return {};
+  return require_format(active, kFourthVersionFormat, "an MQTT rule with a shared subscription");
 }
 
 Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& filter) {
@@ -310,14 +377,28 @@ Result<MqttRule> find_rule(const CatalogEntries& entries, const std::string& fil
 
 SetEntry entry_of(const MqttRule& rule) { return {std::string(kMqttEntryPrefix) + rule.filter, encode_rule(rule)}; }
 
+Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule) {
+  if (const auto stored = find_rule(entries, rule.filter); stored && stored->sources == rule.sources) return {};
+  const std::string precedence = precedence_of(rule.filter);
+  for (const MqttRule& other : rules_in(entries)) {
+    if (other.filter == rule.filter || !other.shares_source_with(rule)) continue;
+    if (precedence_of(other.filter) == precedence) return already_matched_by(other.filter, rule);
+    if (share_prefix(other.filter) != share_prefix(rule.filter) && filters_overlap(other.filter, rule.filter))
+      return fail(Errc::exists, "the rule " + other.filter +
+                                    " matches some of these topics, so a broker would send them twice: begin both "
+                                    "filters with the same $share/GROUP/, or bind the rules to different sources");
+  }
+  return {};
+}
+
 Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule) {
   TRY_STATUS(check_filter(rule.filter));
+  if (rule.filter.starts_with("$share/") && share_prefix(rule.filter).empty())
+    return fail(Errc::invalid,
+                "a shared subscription needs a group without wildcards, and a filter: write $share/GROUP/FILTER");
   const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
-  for (const auto& entry : stored)
-    if (precedence_of(entry.first) == precedence_of(rule.filter))
-      return fail(Errc::exists,
-                  "the rule " + entry.first +
-                      " already matches these topics: change it with `ringlet mqtt set`, or remove it first");
+  if (stored.contains(rule.filter)) return already_matched_by(rule.filter, rule);
+  TRY_STATUS(check_other_rules(entries, rule));
   if (stored.size() >= kRulesMax)
     return fail(Errc::invalid,
                 "the ring has " + std::to_string(kRulesMax) + " MQTT rules, which is the limit: remove one");
