@@ -1,6 +1,16 @@
 // The form that adds or edits an MQTT rule. The node shows what the rule would store for a sample message.
 import { button, h, prose, say } from "./elements.js";
-import { areaField, checkField, folded, form, reportDone, selectField, sideBySide, textField, wordsOf } from "./form.js";
+import {
+  areaField,
+  checkField,
+  folded,
+  form,
+  reportDone,
+  selectField,
+  sideBySide,
+  textField,
+  wordsOf,
+} from "./form.js";
 import { ask } from "./node.js";
 import { many } from "./words.js";
 
