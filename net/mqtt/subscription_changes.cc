@@ -92,8 +92,9 @@ std::string SubscriptionChanges::warning() const {
   for (const auto& [filter, code] : answers_)
     if (is_refusal(code))
       return "the broker refused the subscription to " + filter +
-             ": let the source's user read these topics (its reason code is " + std::to_string(code) +
-             "), or bind the rule to other sources with `ringlet mqtt set FILTER --source NAME`";
+             ": bind its rule to other sources with `ringlet mqtt set FILTER --source NAME`, or let the source's user "
+             "read these topics (its reason code is " +
+             std::to_string(code) + ")";
   for (const auto& [filter, code] : answers_)
     if (code == 0)
       return "the broker grants " + filter + " only at QoS 0, so an outage loses messages: allow QoS 1 there";
