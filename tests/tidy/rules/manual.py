@@ -1,4 +1,5 @@
-"""The manual holds together: links lead somewhere, every page is in the table of contents, the addresses of released pages resolve, and the README stays short."""
+"""The manual holds together: links lead somewhere, every page is in the table of contents, the addresses of released pages resolve,
+only the page about upgrades names versions, and the README stays short."""
 
 import posixpath
 import re
@@ -11,11 +12,15 @@ CONTENTS = "web/docs/README.md"
 TROUBLESHOOTING = "web/docs/troubleshooting.md"
 MOVED = "web/docs/moved.txt"
 RELEASED = "tests/compat/manual/17eb2ff.txt"  # each line has a page of that commit, and its anchors
+UPGRADE = "web/docs/upgrade.md"
+MEASURED = "web/docs/performance.md"  # compares releases
+GENERATED = "<!-- Generated"
 
 FENCED = re.compile(r"^ *```.*?^ *```", re.MULTILINE | re.DOTALL)
 INLINE_CODE = re.compile(r"`[^`\n]*`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 HEADING = re.compile(r"^#{1,6} +(.*)$", re.MULTILINE)
+VERSION = re.compile(r"(?<![\w.])(?:format\s+version\s+\d+|0\.\d+\.0)\b(?!\.\d)", re.IGNORECASE)
 
 
 def without_blocks(text: str) -> str:
@@ -80,6 +85,18 @@ def check_former_addresses(tree: Tree) -> list[str]:
     return found
 
 
+def check_versions(tree: Tree) -> list[str]:
+    found = []
+    for page in tree.paths(".md", under="web/docs/"):
+        text = without_blocks(tree.texts[page] or "")
+        if page in (UPGRADE, MEASURED) or GENERATED in text:
+            continue
+        for hit in VERSION.finditer(text):
+            line = text.count("\n", 0, hit.start()) + 1
+            found.append(f"{page}:{line}: describe the present release, and put the condition into {UPGRADE}")
+    return found
+
+
 def check_findings(tree: Tree) -> list[str]:
     paths = [path for path in tree.cpp(under="core/features/") if path.endswith(("/findings.cc", "_spec.cc"))]
     codes = {code for path in paths for code in re.findall(r'\{"(\w+)", (?:\1|find_\w+|nullptr)\b', tree.texts[path])}
@@ -102,6 +119,10 @@ RULES = [
          [{RELEASED: "a\n"}, {RELEASED: "a one\n", "web/docs/a.md": "# Two\n"}, {MOVED: "a b#one\n", "web/docs/b.md": "# Two\n"},
           {MOVED: "b b#two\n", "web/docs/b.md": "# Two\n"}, {MOVED: "a\n"}],
          {RELEASED: "a one\nb two\n", MOVED: "# Moves\na b\na#one b#two\n", "web/docs/b.md": "# Two\n"}),
+    Rule("only the page about upgrades has conditions on versions", check_versions,
+         [{"web/docs/a.md": "From format\nversion 5 on.\n"}, {"web/docs/a.md": "Before 0.5.0.\n"}],
+         {UPGRADE: "From 0.4.0, format version 4.\n", "web/docs/a.md": "`0.0.0.0`, 10.0.0.7 and 127.0.0.1\n```\n0.4.0\n```\n",
+          "web/docs/b.md": f"{GENERATED} -->\n0.1.0\n"}),
     Rule("every health finding has a section in the manual", check_findings, [{"core/features/health/findings.cc": '{"a_b", a_b}\n'}, {}],
          {"core/features/health/findings.cc": '{"a_b", a_b, true}\n', TROUBLESHOOTING: "## a_b\n"}),
 ]
