@@ -6,13 +6,14 @@ import threading
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
+from socketserver import StreamRequestHandler, ThreadingTCPServer
 
 from examples import Command, Step, steps_of
 from terminal import ExampleFailed, Terminal
 
 ROOT = Path(__file__).resolve().parents[3]
 TUTORIAL = ROOT / "web/docs/tutorial.md"
-WEBHOOK_PORTS = (8090,)
+WEBHOOK_PORT, MAIL_PORT = 8090, 2525
 START_AGAIN = "<!-- The examples start again here. -->"
 
 
@@ -25,6 +26,19 @@ class Webhook(BaseHTTPRequestHandler):
         self.end_headers()
 
 
+class MailRelay(StreamRequestHandler):
+    """Stands for the reader's mail server, and accepts every mail."""
+
+    def handle(self) -> None:
+        self.wfile.write(b"220 relay\r\n")
+        for line in self.rfile:
+            if line.upper().startswith(b"DATA"):
+                self.wfile.write(b"354 continue\r\n")
+                while self.rfile.readline() not in (b".\r\n", b""):
+                    pass
+            self.wfile.write(b"221 closing\r\n" if line.upper().startswith(b"QUIT") else b"250 ok\r\n")
+
+
 def tutorial_up_to(comment: str) -> list[Step]:
     before, found, _ = TUTORIAL.read_text().partition(f"<!-- {comment} -->")
     assert found, f"the tutorial has lost its comment: {comment}"
@@ -33,7 +47,7 @@ def tutorial_up_to(comment: str) -> list[Step]:
 
 def preparation_for(page: Path) -> list[Step]:
     """What a reader has done before starting on this page."""
-    if page == TUTORIAL or page.name == "first-sensor.md":
+    if page == TUTORIAL or page.name in ("first-sensor.md", "example.md"):
         return []
     if page == ROOT / "README.md":
         return steps_of(TUTORIAL.read_text())[:1]  # a fresh node, as toolchains/run.sh leaves one
@@ -86,8 +100,9 @@ def main() -> int:
     if not os.environ.get("RINGLET_OWN_NETWORK"):
         print("SKIPPED: this machine does not allow a network namespace for the manual's examples")
         chosen = []
-    for port in WEBHOOK_PORTS if chosen else ():
-        threading.Thread(target=HTTPServer(("127.0.0.1", port), Webhook).serve_forever, daemon=True).start()
+    if chosen:
+        for server in (HTTPServer(("127.0.0.1", WEBHOOK_PORT), Webhook), ThreadingTCPServer(("127.0.0.1", MAIL_PORT), MailRelay)):
+            threading.Thread(target=server.serve_forever, daemon=True).start()
     results = [comparison_notices_differences(), *(part_works(page, part) for page in chosen for part in parts_of(page))]
     print(f"{sum(results)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
