@@ -7,7 +7,7 @@ import { isHeading, textOf } from "./markdown.js";
 /** @typedef {{ page: string, pageTitle: string, anchor: string, title: string, text: string }} Section */
 
 export const contentsPage = "README";
-const referencePages = ["commands", "http-api", "specification"]; // search ranks the guides above them
+const rankedLower = ["example", "commands", "http-api", "specification"]; // search ranks the guides above them
 const resultsMax = 30,
   excerptBefore = 60,
   excerptLength = 220;
@@ -83,9 +83,16 @@ const starts = (text, word) =>
     .slice(0, -1)
     .filter((before) => !/[a-z]/.test(before.slice(-1))).length;
 
+/** The text in lower case, with each hyphenated word also as one, so that "email" finds "e-mail". @param {string} text */
+function searchable(text) {
+  const lower = text.toLowerCase(),
+    hyphenated = lower.match(/\b[a-z]+(?:-[a-z]+)+/g) ?? [];
+  return [lower, ...hyphenated.map((word) => word.replaceAll("-", ""))].join(" ");
+}
+
 /** 0 unless the section or its page title has every word. Headings and the phrase count most. @param {Section} section @param {string[]} words */
 function score(section, words) {
-  const [title, pageTitle, text] = [section.title, section.pageTitle, section.text].map((part) => part.toLowerCase());
+  const [title, pageTitle, text] = [section.title, section.pageTitle, section.text].map(searchable);
   let sum = words.length > 1 && `${title} ${text}`.includes(words.join(" ")) ? 6 * words.length : 0;
   for (const word of words) {
     if (![title, pageTitle, text].some((part) => part.includes(word))) return 0;
@@ -95,7 +102,7 @@ function score(section, words) {
       (starts(pageTitle, word) > 0 ? 8 : 0) +
       Math.min(4, starts(text, word));
   }
-  return referencePages.includes(section.page) ? sum / 2 : sum;
+  return rankedLower.includes(section.page) ? sum / 2 : sum;
 }
 
 /** @param {string} text @param {string[]} words */

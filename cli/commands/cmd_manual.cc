@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kMatchesShown = 15;
 // Search ranks the guides above these pages.
-constexpr std::array<std::string_view, 4> kRankedLower = {http::kManualContents, "commands", "http-api",
+constexpr std::array<std::string_view, 5> kRankedLower = {http::kManualContents, "example", "commands", "http-api",
                                                           "specification"};
 
 struct Topic {
@@ -49,13 +49,29 @@ std::optional<std::string> page_for_reading(std::string_view name) {
 // The anchor of a heading with this title. An anchor is its own anchor.
 std::string anchor_for(const std::string& title) { return http::sections_of("# " + title).front().anchor; }
 
-// 0 unless the section has every word. The title counts most, then the whole phrase.
+// The text in lower case, and again without its hyphens, so that "email" finds "e-mail" and "rollup" finds "roll-up".
+std::string searchable(std::string_view text) {
+  const std::string lower = lower_case(text);
+  std::string joined = lower;
+  std::erase(joined, '-');
+  return lower + "\n" + joined;
+}
+
+bool has_word_starting_with(const std::string& text, const std::string& start) {
+  for (size_t at = text.find(start); at != std::string::npos; at = text.find(start, at + 1))
+    if (at == 0 || text[at - 1] < 'a' || text[at - 1] > 'z') return true;
+  return false;
+}
+
+// 0 unless the section has every word. The title counts most, then the whole phrase. The middle of a word counts least.
 size_t points_of(const std::string& title, const std::string& text, const std::string& phrase) {
   size_t points = text.contains(phrase) ? 6 : 0;
   for (size_t begin = 0; begin < phrase.size();) {
     const std::string word = phrase.substr(begin, phrase.find(' ', begin) - begin);
     if (!text.contains(word)) return 0;
-    points += title.contains(word) ? 10 : 1;
+    points += 1;
+    if (has_word_starting_with(text, word)) points += 1;
+    if (has_word_starting_with(title, word)) points += 10;
     begin += word.size() + 1;
   }
   return points;
@@ -74,7 +90,7 @@ std::vector<ManualMatch> search_manual(const std::string& phrase) {
       const size_t own =
           i + 1 < sections.size() ? static_cast<size_t>(sections[i + 1].text.data() - text.data()) : text.size();
       const bool has_that_title = sections[i].anchor == anchor;
-      const size_t points = points_of(lower_case(title), lower_case(text.substr(0, own)), wanted) * weight;
+      const size_t points = points_of(searchable(title), searchable(text.substr(0, own)), wanted) * weight;
       if (points == 0 && !has_that_title) continue;
       matches.push_back({i == 0 ? name : name + " " + sections[i].anchor, std::string(title), std::string(text), points,
                          has_that_title});

@@ -68,7 +68,9 @@ def manual_search():
 def manual_questions():
     """The words of users' questions find a guide first."""
     for words, guide in (("redundancy", "cluster"), ("failover", "cluster"), ("high availability", "cluster"), ("second box", "cluster"),
-                         ("customer", "security"), ("nightly", "backup"), ("excel", "grafana")):
+                         ("customer", "security"), ("nightly", "backup"), ("excel", "grafana"), ("email", "alerts"), ("graph", "console"),
+                         ("downsampling", "retention"), ("sd card", "retention"), ("invoice", "report"), ("modbus", "line-protocol"),
+                         ("remote access", "security"), ("quick start", "first-sensor")):
         found = done(ringlet("manual", *words.split())).out
         assert found.splitlines()[1].split()[2] == guide, found
     assert done(ringlet("manual", "uninstall")).out.startswith("## Uninstall\n")

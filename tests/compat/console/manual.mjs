@@ -84,7 +84,8 @@ test("Every page and anchor of release 0.4.0 opens at its present place", async 
 test("The words of users' questions find a guide first", async () => {
   const entries = contentsOf(parse(await markdownOf("README"))).flatMap((group) => group.entries),
     sections = (await Promise.all(entries.map(async (entry) => sectionsOf(entry, parse(await markdownOf(entry.name)))))).flat();
-  const guides = { redundancy: "cluster", failover: "cluster", "high availability": "cluster", "second box": "cluster", customer: "security", nightly: "backup", excel: "grafana", uninstall: "install" };
+  const guides = { redundancy: "cluster", failover: "cluster", "high availability": "cluster", "second box": "cluster", customer: "security", nightly: "backup", excel: "grafana", uninstall: "install",
+    email: "alerts", graph: "console", downsampling: "retention", "sd card": "retention", invoice: "report", modbus: "line-protocol", "quick start": "first-sensor" };
   for (const [words, guide] of Object.entries(guides)) same([words, search(sections, words)[0]?.page], [words, guide]);
 });
 
