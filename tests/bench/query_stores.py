@@ -129,7 +129,19 @@ class ServerStore(Store):
 
     def load(self, load: Load) -> None:
         for body in load.requests():
-            self.post("/write?db=bench&precision=s", body)
+            self.write(body)
+
+    def write(self, body: bytes) -> None:
+        """On a busy host, compaction can fall behind. The server then asks for the request again later, as clients do."""
+        deadline = time.monotonic() + 300
+        while True:
+            try:
+                self.post("/write?db=bench&precision=s", body)
+                return
+            except Failure as failure:
+                if ": 503 " not in str(failure) or time.monotonic() > deadline:
+                    raise
+            time.sleep(1)
 
     def settle(self) -> None:
         self.server.wait_until_idle()
