@@ -59,6 +59,46 @@ export interface RetentionRule {
   type?: unknown;
 }
 
+export interface MqttRule {
+  filter: string;
+  keyspace: string;
+  table: string | null;
+  format: string;
+  column: string;
+  flatten: boolean;
+  key: string[];
+  points: string;
+  sources: string[];
+  source_column: string;
+  arrival_time: boolean;
+  time_member: string;
+  time_unit: string;
+  time_zone: string;
+  unknown_members: string;
+  consistency: string;
+  stored: number;
+  rejected: number;
+  skipped_members: number;
+  repeats: number;
+  missing_values: number;
+  stores_objects_as_text: boolean;
+}
+
+export interface MqttRules {
+  port: number | null;
+  connections: number;
+  sources: number;
+  stored: number;
+  rejected: number;
+  skipped_members: number;
+  repeats: number;
+  missing_values: number;
+  suggestions: string[];
+  rules: MqttRule[];
+  created?: boolean;
+  warnings?: string[];
+}
+
 export interface MqttSource {
   name: string;
   url: string;
@@ -81,6 +121,7 @@ export interface MqttSource {
   rejected: number;
   repeats: number;
   ignored: number;
+  filters: string[];
 }
 
 export interface MqttSources {
@@ -584,31 +625,35 @@ export interface PostMqttListener {
 export interface PostMqttPreview {
   filter: string;
   keyspace?: string;
-  topic: string;
-  payload?: string;
-  table?: string;
+  table?: string | null;
   format?: string;
   column?: string;
   flatten?: boolean;
   key?: string[];
   points?: string;
+  sources?: string[];
+  source_column?: string;
   arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
   time_zone?: string;
   unknown_members?: string;
   consistency?: string;
+  topic: string;
+  payload?: string;
 }
 
 export interface PostMqtt {
   filter: string;
   keyspace: string;
-  table?: string;
+  table?: string | null;
   format?: string;
   column?: string;
   flatten?: boolean;
   key?: string[];
   points?: string;
+  sources?: string[];
+  source_column?: string;
   arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
@@ -624,12 +669,14 @@ export interface DeleteMqtt {
 export interface PostMqttChange {
   filter: string;
   keyspace?: string;
-  table?: string;
+  table?: string | null;
   format?: string;
   column?: string;
   flatten?: boolean;
   key?: string[];
   points?: string;
+  sources?: string[];
+  source_column?: string;
   arrival_time?: boolean;
   time_member?: string;
   time_unit?: string;
