@@ -188,7 +188,7 @@ export async function uplinkForm(uplink) {
       table,
       ...checkField(
         say(nameOf(table) + (table.table === "*" ? " (all tables, also future ones)" : "")),
-        sent.includes(table),
+        sent.some((one) => one === table),
       ),
     }));
   const name = textField("Name", { required: true, value: uplink?.name ?? "central" }),
