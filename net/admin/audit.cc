@@ -137,7 +137,9 @@ std::string list_of(const Json& list, std::string (*words)(const Json&)) {
 std::string item_words(const Json& item) {
   if (!item.is_object()) return text_of(item);
   const auto member = [&item](const char* name) { return text_of(item.value(name, Json(""))); };
-  if (item.contains("host")) return member("host") + (item.contains("port") ? " port " + member("port") : "");
+  const std::string host = member("host");  // a user may have put a login before it
+  if (item.contains("host"))
+    return host.substr(host.rfind('@') + 1) + (item.contains("port") ? " port " + member("port") : "");
   if (!item.contains("table")) return text_of(item);
   std::string text = table_in(item);
   if (const std::string there = member("to_keyspace"); !there.empty() || !member("to_table").empty())

@@ -111,6 +111,9 @@ void complete_tables(const JsonBody& body, const std::vector<UplinkTable>& befor
 
 Status complete_uplink(JsonBody& body, const UplinkSettings& former, UplinkSettings& settings) {
   if (std::ranges::count(settings.to, "", &UplinkHost::host) > 0) return invalid("an entry of \"to\" has no host");
+  for (const JsonBody& node : member_of(body, "to"))
+    if (string_of(node, "host").contains('@'))
+      return invalid("a host name cannot contain a login: use --to-user and --to-password-file");
   if (settings.certificate.empty() != settings.key.empty())
     return invalid(R"(a client certificate needs both "certificate" and "key")");
   settings.tls = settings.tls || !settings.authority.empty() || !settings.certificate.empty();

@@ -43,8 +43,7 @@ std::unexpected<Error> rejection(const std::string& where, HttpResponse& respons
   Excerpt excerpt;
   excerpt.hide_login(address.user, address.password);
   excerpt.hide(address.token);
-  if (!code.empty())
-    text += " (" + printable(code.substr(0, kErrorTextBytesMax)) + ": " + excerpt.of(xml_text(body, "Message")) + ")";
+  if (!code.empty()) text += " (" + excerpt.of(code + ": " + xml_text(body, "Message")) + ")";
   if (const std::string_view region = response.head().header("x-amz-bucket-region"); !region.empty() && status != 403)
     text += "; the bucket is in the region " + printable(region.substr(0, kErrorTextBytesMax)) + " (--s3-region)";
   if (code == "SecondLevelDomainForbidden" || code == "PathStyleDomainForbidden")  // Alibaba OSS, Tencent COS

@@ -144,7 +144,7 @@ Task<Status> RowSorter::finish() {
 }
 
 void RowSorter::read_record(BytesView record) {
-  rows_.values.push_back(Value::of_time(series::integer_of(load_big<uint64_t>(record.data()) ^ time_flip(plan_))));
+  rows_.values.push_back(Value::of_time(series::integer_of(load_big<uint64_t>(&record.front()) ^ time_flip(plan_))));
   const size_t end = record.size() - sizeof(uint32_t);
   const size_t bytes = load_big<uint32_t>(&record[end]);
   ByteReader in(record.substr(end - bytes, bytes));

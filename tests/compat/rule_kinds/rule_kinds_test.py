@@ -214,6 +214,7 @@ def secrets_stay_secret():
             box.add(kind)
             box.ask(kind.path, {**kind.body, "pasword": "sesame", "login": {"secret": "sesame"}})
             box.ask(kind.path, {**kind.body, "password": ["sesame"], "store": {"pasword": "sesame"}})
+            box.ask(kind.path, {**kind.body, "name": "b", "to": [{"host": "ann:sesame@127.0.0.1"}]})
             box.ask(kind.path + "?password=sesame", kind.body)
             for path in (kind.listing, "/health", "/status"):
                 assert box.ask(path)[0] == 200, path
