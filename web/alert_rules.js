@@ -73,16 +73,34 @@ export function keyOfAlert({ table, names }, tags) {
   return key.every((value) => value !== undefined) && !tags.series_hash && !String(key).includes("\\x") ? key : null;
 }
 
+/** Whether a rule watches this field, or the whole series. @type {(rule: Rule, field: Layout["fields"][0]) => boolean} */
+export const isAbout = ({ column }, field) =>
+  !column || [field, ...field.numbers, ...field.others].some(({ name }) => name === column);
+
+/**
+ * A change of an alert in words. The series of a health rule is a list of codes, of which only the node and the subject are kept.
+ * @type {(change: import("./responses.js").Change, rules: Rule[]) => string}
+ */
+export function textOfChange({ rule, series, tags, state, text }, rules) {
+  const line = text.replace(/^\[\w+\] /, ""),
+    start = `${rule} ${series}: `;
+  if (!tags.finding || !line.startsWith(start) || !rules.some(({ name, kind }) => name === rule && kind === "health"))
+    return line;
+  const about = [state !== "firing" && tags.finding.replaceAll("_", " "), tags.subject, tags.node].filter(Boolean);
+  return `${rule}${about.length > 0 ? ` (${about.join(", ")})` : ""}: ${line.slice(start.length)}`;
+}
+
 /**
  * The rules that fire for each series of a table, by its key as JSON, and the number of its alerts that no key was found for.
- * @type {(layout: Layout, alerts: Alerts) => { marks: Map<string, string[]>, unmarked: number }}
+ * @type {(layout: Layout, alerts: Alerts) => { marks: Map<string, Rule[]>, unmarked: number }}
  */
 export function firingIn(layout, { rules, firing }) {
   const own = rules.filter(({ keyspace, table }) => keyspace === layout.table.keyspace && table === layout.table.table),
     marks = new Map();
   let unmarked = own.reduce((sum, rule) => sum + rule.firing, 0);
-  for (const { rule, series, tags } of firing) {
-    const key = series !== "(evaluation)" && own.some(({ name }) => name === rule) && keyOfAlert(layout, tags);
+  for (const { rule: name, series, tags } of firing) {
+    const rule = own.find((one) => one.name === name),
+      key = series !== "(evaluation)" && rule && keyOfAlert(layout, tags);
     if (!key) continue;
     marks.set(JSON.stringify(key), [...(marks.get(JSON.stringify(key)) ?? []), rule]);
     unmarked--;

@@ -1,6 +1,6 @@
-// Alerts: what is firing, the rules, their destinations, and what happened. Health, Flows and charts each show a part.
+// Alerts: what is firing, the rules, their destinations, and what happened. Other views each show a part.
 import { alertForm, dismissForm, muteForm } from "./alert_form.js";
-import { alertsPath, conditionOf, filterOf, keyOfAlert, ruleTags } from "./alert_rules.js";
+import { alertsPath, conditionOf, filterOf, keyOfAlert, ruleTags, textOfChange } from "./alert_rules.js";
 import { destinationForm, destinationsPath, formats } from "./destination_form.js";
 import { button, h, heading, link, notice, prose, say, tabbed } from "./elements.js";
 import { confirmRemoval, refresh, row, section, update, watch } from "./form.js";
@@ -20,7 +20,6 @@ const countFiring = (/** @type {Alerts} */ { rules, firing }) =>
       firing.length,
       rules.reduce((sum, rule) => sum + rule.firing, 0),
     ),
-  withoutState = (/** @type {string} */ text) => text.replace(/^\[\w+\] /, ""),
   firingText = (/** @type {number} */ count) =>
     `${count > 0 ? many(count, "alert is", "alerts are") : "No alert is"} firing.`;
 
@@ -57,13 +56,14 @@ function muteButtons(rule, series) {
 
 /** @type {(alerts: Change[], rules: Rule[]) => HTMLElement[]} */
 const firingRows = (alerts, rules) =>
-  alerts.map(({ rule: name, series, tags, text, since_ms, time_ms }) => {
-    const rule = rules.find((one) => one.name === name),
+  alerts.map((alert) => {
+    const { rule: name, series, tags, since_ms, time_ms } = alert,
+      rule = rules.find((one) => one.name === name),
       [mute] = rule ? mutesOf(rule, tags) : [],
       isSeries = Boolean(rule?.table) && series !== "(evaluation)";
     return row(
       `${name} ${series}`,
-      withoutState(text),
+      textOfChange(alert, rules),
       `Since ${when(since_ms ?? time_ms)}${mute ? `, muted until ${when(mute.until_ms)}` : ""}.`,
       "",
       rule && [
@@ -179,7 +179,24 @@ export function alertRulesPart() {
   return { ...watcher, element: h("div", {}, rulesSection(list), watcher.failure) };
 }
 
-/** The newest alerts, for the first page. */
+/** One line for the pages that the console opens on, which says how many alerts are firing. */
+export function firingStrip() {
+  const element = h("p", { class: "firing-strip", hidden: true });
+  /** @type {Alerts | null} */
+  let known = null;
+  const watcher = watch(
+    read,
+    (status) => {
+      known = status;
+      element.hidden = countFiring(status) === 0;
+      update(element, link("alerts", {}, firingText(countFiring(status))));
+    },
+    5,
+  );
+  return { ...watcher, element, status: () => known };
+}
+
+/** The newest alerts, for Health. */
 export function firingPart() {
   const element = h("section", { class: "part firing", "aria-label": "Firing alerts", hidden: true });
   const watcher = watch(
@@ -243,7 +260,10 @@ export async function alertsView() {
     moreFiring = button("More alerts", () => ((most.firing *= 5), refresh())),
     older = button("Older changes", () => ((most.history *= 5), refresh())),
     top = h("section", { class: "part firing", "aria-label": "Firing alerts", hidden: true }, firing, moreFiring);
+  /** @type {Rule[]} */
+  let knownRules = [];
   const present = watch(read, (status) => {
+    knownRules = status.rules;
     title.textContent = status.rules.length > 0 ? firingText(countFiring(status)) : "Alerts";
     top.hidden = status.firing.length === 0;
     moreFiring.hidden = status.firing.length <= most.firing;
@@ -264,17 +284,17 @@ export async function alertsView() {
       older.hidden = changes.length < most.history || most.history >= 1000;
       showLog(
         history,
-        changes.map(({ time_ms, state, muted, text }) => [
-          time_ms,
-          muted ? `${state}, muted` : state,
-          say(withoutState(text)),
+        changes.map((change) => [
+          change.time_ms,
+          change.muted ? `${change.state}, muted` : change.state,
+          say(textOfChange(change, knownRules)),
         ]),
       );
     },
   );
   older.hidden = true;
-  past.refresh();
   await present.refresh();
+  past.refresh();
   const adders = [
     button("Add a destination…", () => destinationForm({})),
     button("Add a heartbeat…", () => destinationForm({ format: "heartbeat" })),

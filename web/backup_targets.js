@@ -1,8 +1,8 @@
-// Scheduled backups to another disk or an S3 bucket: their state, and the forms that name one.
+// Backups to another disk or an S3 bucket: their state, and the forms that take, schedule and verify them.
 //
 // A key is made in the browser and saved as a key file for `ringlet restore`. The node receives only its hash.
 import { restoreFrom } from "./backup_restore.js";
-import { button, download, h, prose, say } from "./elements.js";
+import { button, download, h, heading, prose, say } from "./elements.js";
 import {
   checkField,
   confirmRemoval,
@@ -12,10 +12,11 @@ import {
   selectField,
   sideBySide,
   textField,
+  update,
   zoneField,
 } from "./form.js";
 import { ask, mayManage } from "./node.js";
-import { many, span } from "./words.js";
+import { bytes, many, span } from "./words.js";
 
 /**
  * @typedef {object} Schedule
@@ -44,17 +45,22 @@ async function hashOf(file) {
   return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", bytes.slice(0, end))));
 }
 
-function storeFields() {
+function storeFields(value = "") {
   const destination = textField(
       "Destination",
-      { required: true, placeholder: "/mnt/usb/backups" },
+      { required: true, placeholder: "/mnt/usb/backups", value },
       "A directory on the node, or s3://BUCKET/PREFIX.",
     ),
     endpoint = textField("S3 endpoint", { placeholder: "Amazon S3" }),
     region = textField("Region"),
     user = textField("Access key"),
     password = textField("Secret key", { type: "password", autocomplete: "new-password" });
-  const s3 = h("div", { class: "fields", hidden: true }, sideBySide(endpoint, region), sideBySide(user, password));
+  const s3 = h(
+    "div",
+    { class: "fields", hidden: !value.startsWith("s3://") },
+    sideBySide(endpoint, region),
+    sideBySide(user, password),
+  );
   destination.control.addEventListener("input", () => (s3.hidden = !destination.value().startsWith("s3://")));
   /** @returns {Record<string, string>} */
   const account = () =>
@@ -64,22 +70,91 @@ function storeFields() {
   return { destination, s3, account };
 }
 
-// For a node that has no schedule for the destination, such as one that replaces a lost node.
-function findBackups() {
-  const { destination, s3, account } = storeFields(),
+/**
+ * The fields for a destination with its account and key. A backup to a destination whose schedule encrypts is never taken without a key.
+ * @param {Schedule[]} schedules their destinations are on offer
+ */
+function sourceFields(schedules, value = schedules[0]?.destination) {
+  const { destination, s3, account } = storeFields(value),
     key = textField(
       "Key file",
-      { type: "file", disabled: !crypto.subtle },
+      { type: "file" },
       crypto.subtle ? "Only for encrypted backups." : "An encrypted backup needs this page under https.",
+    ),
+    offers = schedules.map((schedule) => h("option", { value: schedule.destination }));
+  const isEncrypted = () =>
+    schedules.some(
+      (one) => one.encrypted && one.destination.replace(/\/+$/, "") === destination.value().replace(/\/+$/, ""),
     );
-  form("Restore a backup", [destination, s3, key], "List backups", async () => {
+  key.control.disabled = !crypto.subtle;
+  destination.control.setAttribute("list", "backup-destinations");
+  destination.element.append(h("datalist", { id: "backup-destinations" }, offers));
+  async function source() {
     const [file] = key.control.files ?? [];
-    await restoreFrom({
-      destination: destination.value(),
-      store: { ...account(), key: file ? await hashOf(file) : "" },
-    });
+    if (!file && isEncrypted())
+      throw new Error("The backups at this destination are encrypted. Choose their key file.");
+    return { destination: destination.value(), store: { ...account(), key: file ? await hashOf(file) : "" } };
+  }
+  return { fields: [destination, s3, key], source };
+}
+
+/** @type {() => Promise<Schedule[]>} */
+const readSchedules = async () => (await ask(path)).schedules;
+
+// For a node that has no schedule for the destination, such as one that replaces a lost node.
+function findBackups() {
+  const { fields, source } = sourceFields([]);
+  form("Restore a backup", fields, "List backups", async () => restoreFrom(await source()));
+}
+
+/**
+ * A form whose job may take long.
+ * @param {string} title
+ * @param {string} about
+ * @param {string} label of the button
+ * @param {(source: { destination: string, store: Record<string, string> }) => Promise<void>} job
+ * @param {string} [destination]
+ */
+async function jobForm(title, about, label, job, destination) {
+  const { fields, source } = sourceFields(await readSchedules(), destination),
+    state = h("p", { class: "busy", role: "status" });
+  form(title, [h("p", {}, about), ...fields, state], label, async () => {
+    const chosen = await source();
+    state.textContent = "Running. This goes on if you close the page.";
+    await job(chosen).finally(() => (state.textContent = ""));
   });
 }
+
+export const backUpNow = () =>
+  jobForm(
+    "Back up now",
+    "This saves all tables, roles and rules. No schedule deletes this backup later.",
+    "Back up",
+    async (source) => {
+      const done = await ask("/api/v1/remote-backups", source);
+      reportDone(`Backed up ${bytes(done.bytes)} to ${done.destination}, as ${done.name}.`, done.notes);
+    },
+  );
+
+/** @param {string} [destination] */
+export const verifyBackup = (destination) =>
+  jobForm(
+    "Verify a backup",
+    "This reads and checks every byte of the newest backup at the destination.",
+    "Verify",
+    async (source) => {
+      /** @type {{ backups: { name: string, taken_ms: number, problem: string }[] }} */
+      const { backups } = await ask(`${path}/list`, source),
+        unreadable = backups
+          .filter(({ problem }) => problem)
+          .map((one) => `${one.name} cannot be read: ${one.problem}`),
+        [newest] = backups.filter(({ problem }) => !problem).sort((a, b) => b.taken_ms - a.taken_ms);
+      if (!newest) throw new Error(unreadable[0] ?? `There is no backup at ${source.destination}.`);
+      const done = await ask(`${path}/verify`, { ...source, name: newest.name });
+      reportDone(`The backup ${newest.name} is intact.`, [...done.notes, ...unreadable]);
+    },
+    destination,
+  );
 
 function addTarget() {
   const { destination, s3, account } = storeFields(),
@@ -97,10 +172,10 @@ function addTarget() {
     zone = zoneField(),
     time = sideBySide(at, zone),
     keep = textField("Backups to keep", { type: "number", min: 1, value: 7, required: true }),
-    encrypt = checkField("Encrypt with a new key, and save it as ringlet-backup.key"),
+    encrypt = checkField("Encrypt with a new key, and save it as ringlet-backup.key", Boolean(crypto.subtle)),
     warning = h(
       "p",
-      { class: "warned", hidden: true },
+      { class: "warned", hidden: !crypto.subtle },
       "Keep the key file away from this node. Without it, nothing can be restored.",
     );
   const key = hex(crypto.getRandomValues(new Uint8Array(32)));
@@ -160,6 +235,7 @@ function targetRow(
       { class: "actions" },
       mayManage() && [
         button("Restore…", () => restoreFrom({ destination, scheduled: true })),
+        button("Verify…", () => verifyBackup(destination), "plain"),
         button("Remove…", remove, "plain"),
       ],
     ),
@@ -170,9 +246,12 @@ function targetRow(
  * @param {Job} job
  * @param {boolean} isRunning
  */
-function restoreLine({ name, destination, percent, problem }, isRunning) {
+function jobLine({ kind, name, destination, percent, problem }, isRunning) {
   const state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed: ${problem}` : "is complete.";
-  return h("p", { class: problem ? "failed" : "quiet" }, prose(`The restore of ${name} from ${destination} ${state}`));
+  const job =
+    { restore: `restore of ${name} from`, backup: `backup ${name} to`, verify: `verification of ${name} at` }[kind] ??
+    `deletion of ${name} at`;
+  return h("p", { class: problem ? "failed" : "quiet" }, prose(`The ${job} ${destination} ${state}`));
 }
 
 /** The age in words of the newest backup of a schedule that works; null if there is none. @param {Schedule[]} schedules */
@@ -189,42 +268,68 @@ export const latestBackup = () =>
     () => null,
   );
 
-/** A sentence about the latest backup, or "" if none is known. @type {(schedules: Schedule[], last: Job | null) => string} */
+/** Whether a job is one that no schedule's row reports. @type {(job: Job, schedules: Schedule[]) => boolean} */
+const isByHand = (job, schedules) =>
+  job.destination !== "" &&
+  (job.kind !== "backup" ||
+    !schedules.some(
+      ({ destination, last_backup, problem }) =>
+        destination === job.destination && (job.problem ? problem.includes(job.problem) : last_backup === job.name),
+    ));
+
+/** The page's headline, and the sentence below it. @type {(schedules: Schedule[], last: Job | null) => [string, string]} */
 function headlineOf(schedules, last) {
-  const age = latestAge(schedules);
-  if (age) return `The latest backup is ${age} old.`;
-  return last?.kind === "backup" && last.destination && !last.problem ? "The latest backup succeeded." : "";
+  const age = latestAge(schedules),
+    purpose = "A backup on another disk or in an S3 bucket survives the loss of this box.";
+  if (schedules.some(({ problem }) => problem)) return ["Scheduled backups are failing.", "The reason is below."];
+  if (last?.kind === "backup" && isByHand(last, schedules))
+    return [
+      `The latest backup ${last.problem ? "failed" : "succeeded"}.`,
+      age ? `The latest scheduled one is ${age} old.` : schedules.length > 0 ? purpose : "No backup is scheduled.",
+    ];
+  if (age) return [`The latest backup is ${age} old.`, purpose];
+  return [schedules.length > 0 ? "The first backup is not complete yet." : "No backup is scheduled.", purpose];
 }
 
-/** @param {(headline: string) => void} report is called after each poll */
-export async function targetsPart(report) {
+/** The top of the page Backups. */
+export async function targetsPart() {
   const list = h("ul", { class: "rows" }),
-    restoring = h("div", { role: "status" });
-  const about = "Scheduled backups to another disk or an S3 bucket survive the loss of a node.";
-  const element = section(
-    "Backup targets",
-    about,
-    mayManage() &&
-      h("div", { class: "actions" }, button("Restore a backup…", findBackups), button("Add a target…", addTarget)),
-    restoring,
-    list,
-  );
+    title = h("span", {}, "Backups"),
+    lead = h("span", {}),
+    jobs = h("div", { role: "status" }),
+    targets = section(
+      "Backup targets",
+      "Each target gets backups on its own schedule.",
+      mayManage() && button("Add a target…", addTarget),
+      list,
+    ),
+    element = h(
+      "div",
+      {},
+      heading(
+        title,
+        lead,
+        mayManage() && [button("Back up now…", backUpNow, "main"), button("Restore a backup…", findBackups)],
+      ),
+      jobs,
+      targets,
+    );
   let ticks = 0;
   async function show() {
     /** @type {{ schedules: Schedule[], running: Job | null, last: Job | null }} */
     const { schedules, running, last } = await ask(path);
-    report(headlineOf(schedules, last));
-    const job = running ?? last;
-    restoring.replaceChildren(
-      ...(job?.kind === "restore" && job.destination ? [restoreLine(job, job === running)] : []),
-    );
+    const [headline, detail] = headlineOf(schedules, last),
+      job = running ?? last;
+    update(title, headline);
+    update(lead, detail);
+    update(jobs, job && isByHand(job, schedules) && jobLine(job, job === running));
     list.replaceChildren(...schedules.map((schedule) => targetRow(schedule, running)));
   }
-  await show().catch(() => (element.hidden = true)); // the route is not served to every client
+  await show().catch(() => (targets.hidden = true)); // the route is not served to every client
   return {
     element,
     show,
     tick: () =>
-      !element.hidden && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}),
+      !targets.hidden && ++ticks % askEvery === 0 && !list.contains(document.activeElement) && show().catch(() => {}),
   };
 }

@@ -1,10 +1,10 @@
-// Snapshots and backups: what there is, what runs, and the way back. The work belongs to the node, so that a reload finds it again.
-import { button, card, h, heading, notice, prose, say } from "./elements.js";
+// Backups, and below them snapshots as the way to undo a mistake: what there is, what runs, and the way back. The work belongs to the node, so that a reload finds it again.
+import { button, card, h, notice, prose, say } from "./elements.js";
 import { ask, mayManage } from "./node.js";
 import { dialog } from "./dialog.js";
 import { dataLossField, restoreReport } from "./backup_restore.js";
 import { targetsPart } from "./backup_targets.js";
-import { update } from "./form.js";
+import { section, update } from "./form.js";
 import { bytes, date, many, short, span, when } from "./words.js";
 
 // Names of snapshots are folders: letters, digits, '-', '_' and dots.
@@ -42,12 +42,10 @@ function grouped(snapshots) {
 }
 
 // How far back there is a way to all that the node held.
-function wayBack(snapshots, backup) {
+function wayBack(snapshots) {
   const whole = snapshots.filter((snapshot) => snapshot.whole).map((snapshot) => Date.now() - snapshot.taken_ms);
-  const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "",
-    latest = whole.length > 0 && `The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`;
-  if (backup) return [backup, latest || "A snapshot on the nodes' own disks is a quicker way to undo a mistake."];
-  if (latest) return [latest, "Snapshots are stored on the nodes' own disks. To survive a disk failure, add a backup target below."];
+  const farther = whole.length > 1 ? `, the oldest ${span(Math.max(...whole))}` : "";
+  if (whole.length > 0) return [`The latest full snapshot is ${span(Math.min(...whole))} old${farther}.`, ""];
   const usable = snapshots.filter((snapshot) => !snapshot.damage),
     cost = "A full snapshot is quick and initially uses no extra disk space.";
   if (usable.length === 0) return ["There is no snapshot yet.", cost];
@@ -188,11 +186,10 @@ function outcome(last) {
 }
 
 export async function backupsView() {
-  const top = h("div", {}),
+  const top = h("div", { class: "undo-state" }),
     running = h("div", { class: "running", role: "status" }),
     list = h("ul", { class: "rows" });
   let state = null,
-    backup = "",
     busy = false,
     wasRunning = false;
 
@@ -205,7 +202,7 @@ export async function backupsView() {
         h(
           "li",
           {},
-          about(newest, h("h2", {}, say(name))),
+          about(newest, h("h3", {}, say(name))),
           older.length > 0 &&
             h(
               "details",
@@ -216,10 +213,9 @@ export async function backupsView() {
         ),
       ),
     );
-    if (state.snapshots.length === 0) list.append(h("li", { class: "nothing" }, "No snapshots yet."));
-    showHeadline();
+    const [headline, detail] = wayBack(state.snapshots);
+    update(top, h("h3", {}, headline), h("p", { class: "quiet" }, detail));
   }
-  const showHeadline = () => update(top, heading(...wayBack(state.snapshots, backup), mayManage() && button("Take a snapshot", () => takeSnapshot(), "main")));
   const about = (snapshot, head) => [
     h(
       "div",
@@ -265,25 +261,27 @@ export async function backupsView() {
     const b = state.backups;
     const told = b.on
       ? `Incremental backups are on${b.since_ms ? ` since ${when(b.since_ms)}` : ""}: ${short(b.files)} files, ${bytes(b.bytes)}. A restore can include them.`
-      : "Incremental backups are off, so data written after a snapshot cannot be restored.";
+      : "A snapshot goes back to the moment when it was taken. Incremental backups also keep later writes, on the same disk.";
     return h("div", { class: "switch" }, h("p", { class: "quiet" }, say(told)), mayManage() && button(b.on ? "Turn off" : "Turn on", switchBackups, "plain"));
   };
   await show();
   await watch();
-  const targets = await targetsPart((headline) => {
-    backup = headline;
-    showHeadline();
-  });
+  const targets = await targetsPart();
   let switcher = switchLine();
   return {
     element: h(
       "div",
       {},
-      top,
-      running,
-      switcher,
-      list,
       targets.element,
+      section(
+        "Undo",
+        "A snapshot undoes a mistake, such as a dropped table. It stays on the same disk, so it is no backup.",
+        mayManage() && button("Take a snapshot", () => takeSnapshot()),
+        top,
+        running,
+        list,
+        switcher,
+      ),
     ),
     tick: () => {
       targets.tick();

@@ -1,6 +1,8 @@
-// The controls for a chart's grouping, aggregate and window. Options from an address count only if a control offers them.
+// The controls for a chart's dates, grouping, aggregate and window. Options from an address count only if a control offers them.
 import { aggregates, tagsOf } from "./aggregates.js";
+import { dialog } from "./dialog.js";
 import { h, say } from "./elements.js";
+import { textField } from "./form.js";
 import { linesMost } from "./plot.js";
 import { day, hour, minute } from "./scales.js";
 
@@ -14,6 +16,23 @@ const windows = [
   [hour, "1 hour"],
   [day, "1 day"],
 ];
+
+/** As a field of the type datetime-local takes it. @param {number} at */
+const localText = (at) =>
+  Math.abs(at) < 2e14 ? new Date(at - new Date(at).getTimezoneOffset() * minute).toISOString().slice(0, 16) : "";
+
+/** @type {(shown: import("./plot.js").Range, chosen: (range: import("./plot.js").Range) => unknown) => void} */
+export function chooseDates(shown, chosen) {
+  const limits = { type: "datetime-local", required: true, max: "9999-12-31T23:59" },
+    first = textField("From", { ...limits, value: localText(shown.from) }),
+    last = textField("To", { ...limits, value: localText(shown.to) });
+  function show() {
+    const [from, to] = [first, last].map((field) => new Date(field.value()).getTime());
+    if (!(from < to)) throw new Error("The range must end after it begins. Choose a later time for “To”.");
+    chosen({ from, to });
+  }
+  dialog("Choose dates", [first.element, last.element], [["Show", show, "main"]]);
+}
 
 /**
  * @param {import("./layout.js").Layout} layout

@@ -7,7 +7,8 @@
 import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
 import { accessView } from "./access.js";
 import { alertsView } from "./alerts.js";
-import { ask, beat, live, mayCreate, mayManage, mustLogIn } from "./node.js";
+import { ask, beat, live, mayManage, mustLogIn } from "./node.js";
+import { backUpNow, verifyBackup } from "./backup_targets.js";
 import { backupsView, takeSnapshot } from "./backups.js";
 import { dialog } from "./dialog.js";
 import { door } from "./door.js";
@@ -15,12 +16,17 @@ import { find, keys } from "./find.js";
 import { health, worst } from "./health.js";
 import { flowsView } from "./flows.js";
 import { forgetReader, keepFor } from "./kept.js";
+import { latestView } from "./latest.js";
+import { layoutOf } from "./layout.js";
 import { logView } from "./log.js";
+import { mayOpen, offeredTabs, tabOf, viewsBeside } from "./menu.js";
+import { addBox, saveDiagnosis, saveSetup } from "./node_actions.js";
 import { displayView, overviewView } from "./overview.js";
 import { readTiles } from "./tile_forms.js";
 import { queryView } from "./query.js";
 import { redraw } from "./chart.js";
 import { ringView } from "./ring_view.js";
+import { isUsers, schema } from "./schema.js";
 import { seriesView } from "./series_view.js";
 import { sitesView } from "./sites.js";
 import { tablesView } from "./tables.js";
@@ -28,6 +34,7 @@ import { tablesView } from "./tables.js";
 // The label, the view, and its key after G if that is not the first letter.
 const places = {
   overview: ["Overview", overviewView],
+  latest: ["Latest readings", latestView, "D"],
   health: ["Health", health],
   alerts: ["Alerts", alertsView, "E"],
   ring: ["Ring", ringView],
@@ -48,11 +55,24 @@ const icons = Object.fromEntries(
     return [level, h("img", { src: source, alt: "", width: 22, height: 22 })];
   }),
 );
-// Where there is something for this reader: the log and the sites are an administrator's, and a chart is reached through its table.
-const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && (!["log", "sites"].includes(id) || mayManage()));
-// Roles that cannot create tables start at the Overview, and reach the node's own affairs through the search.
-const isInMenu = (id) => id !== "manual" && (mayCreate() || !["ring", "flows", "backups"].includes(id));
-const firstPlace = async () => (!mustLogIn() && !mayCreate() && (await readTiles().catch(() => [])).length > 0 ? "overview" : "health");
+// A chart is reached through its table.
+const ways = () => Object.entries(places).filter(([id]) => id !== "chart" && mayOpen(id));
+// The user's data: the tiles, or else the latest readings, or else the tables if none of them holds readings.
+async function firstPlace() {
+  if (mustLogIn()) return "latest";
+  if ((await readTiles().catch(() => [])).length > 0) return "overview";
+  const own = await schema().then((tables) => [...tables.values()].filter(isUsers), () => null);
+  if (!own) return "health";
+  return own.length === 0 || own.some((table) => layoutOf(table)) ? "latest" : "tables";
+}
+// Tasks that need the command line, with their sections in the manual.
+const guides = [
+  ["Apply a setup file", "setup/write-a-file-and-apply-it"],
+  ["Change the number of replicas", "cluster/change-the-replication-factor"],
+  ["Run a compaction", "commands/ringlet-compact"],
+  ["Load and switch data sets", "indexes/data-sets"],
+  ["Trust the clock", "monitoring/trust-the-clock"],
+];
 const keyOf = ([label, , key = label[0]]) => key;
 const showKeys = () => keys(ways().map(([, place]) => [keyOf(place), place[0]]));
 let view = { element: null },
@@ -78,7 +98,7 @@ function top() {
     h(
       "nav",
       { "aria-label": "Views" },
-      ways().filter(([id]) => isInMenu(id)).map(([id, [label]]) => link(id, { "data-view": id }, icon(id), h("span", {}, label))),
+      offeredTabs().map((tab) => link(tab.views[0], { "data-view": tab.views[0] }, icon(tab.icon), h("span", {}, tab.label))),
     ),
     link("manual", { class: "button to-manual", "data-view": "manual" }, icon("manual"), h("span", {}, "Manual")),
     h(
@@ -94,7 +114,7 @@ function top() {
 
 // The header of the manual before a login. It shows nothing about the node.
 const publicTop = () =>
-  byId("top").replaceChildren(link("manual", { class: "brand" }, icons.good, h("b", {}, "Ringlet")), link("health", { class: "button to-log-in" }, "Log in"));
+  byId("top").replaceChildren(link("manual", { class: "brand" }, icons.good, h("b", {}, "Ringlet")), link("", { class: "button to-log-in" }, "Log in"));
 
 // What stands above every view but health's own: the sentence that matters most.
 function strip() {
@@ -105,9 +125,14 @@ function strip() {
   byId("main").classList.toggle("lost", live.lostSince > 0);
   if (found && at !== "health" && places[at]) byId("main").prepend(h("p", { class: `strip ${found.level}` }, link("health", {}, say(found.title))));
   for (const way of document.querySelectorAll("[data-view]"))
-    way.dataset.view === (at === "chart" ? "tables" : at) ? way.setAttribute("aria-current", "page") : way.removeAttribute("aria-current");
-  const current = document.querySelector("#top nav [aria-current]"); // a phone's menu scrolls
-  if (current) current.parentNode.scrollLeft = current.offsetLeft - innerWidth / 2;
+    way.dataset.view === (tabOf(at)?.views[0] ?? at) ? way.setAttribute("aria-current", "page") : way.removeAttribute("aria-current");
+}
+
+// The row of a tab's views. It fills in later, so that a slow node does not hold up the view itself.
+function sections(name) {
+  const row = h("div", { class: "sections", role: "navigation", "aria-label": tabOf(name).label });
+  viewsBeside(name).then((ids) => row.append(...ids.map((id) => link(id, { "aria-current": id === name && "page" }, places[id][0]))));
+  return row;
 }
 
 function trouble(error) {
@@ -133,14 +158,14 @@ async function go() {
     main = byId("main");
   const [, id, rest = ""] = /^#\/([a-z]*)\/?(.*)$/.exec(location.hash) || [];
   if (id === "display") return display(rest, mine);
-  let name = places[id] ? id : "health";
+  let name = places[id] ? id : "latest";
   const moved = main.childElementCount > 0;
   const slow = setTimeout(() => mine === turn && main.replaceChildren(h("h1", { class: "waiting" }, "Loading…")), 300);
   let next;
   try {
     // The manual needs no login, and opens even if the node cannot report its health.
     if (!live.health) await (name === "manual" ? enter().catch(() => {}) : enter());
-    if (!id) name = await firstPlace();
+    if (!places[id]) name = await firstPlace();
     next = mustLogIn() && name !== "manual" ? null : await places[name][1](decodeURIComponent(rest));
   } catch (error) {
     next = { element: h("div", {}, trouble(error)) };
@@ -153,6 +178,8 @@ async function go() {
   else if (next && name === "manual") publicTop();
   else byId("top").replaceChildren();
   main.replaceChildren(view.element);
+  const isDetail = name === "chart" || (name === "tables" && rest); // it has a link back instead
+  if (next && !isDetail && tabOf(name)?.views.length > 1) main.prepend(sections(name));
   strip();
   view.ready?.();
   if (moved && next) {
@@ -174,7 +201,17 @@ function palette() {
   const to = (id) => () => (location.hash = "#/" + id);
   find([
     ...ways().map(([id, [label]]) => [label, "view", to(id)]),
-    ...(mayManage() ? [["Take a snapshot", "action", () => takeSnapshot()]] : []),
+    ...(mayManage()
+      ? [
+          ["Back up now", "action", () => backUpNow()],
+          ["Verify a backup", "action", () => verifyBackup()],
+          ["Take a snapshot, to undo a mistake", "action", () => takeSnapshot()],
+          ["Diagnose: save a diagnosis", "action", saveDiagnosis],
+          ["Save the setup file", "action", saveSetup],
+          ["Add a box", "action", addBox],
+          ...guides.map(([name, section]) => [name, "manual", to(`manual/${section}`)]),
+        ]
+      : []),
     [live.paused ? "Resume" : "Pause", "action", () => ((live.paused = !live.paused), redraw())],
     ["Dark", "theme", () => theme("dark")],
     ["Light", "theme", () => theme("light")],
@@ -235,6 +272,10 @@ document.addEventListener("keydown", (event) => {
     return;
   }
   event.preventDefault();
+});
+document.querySelector(".skip").addEventListener("click", (event) => {
+  event.preventDefault(); // its address would replace that of the view
+  byId("main").focus();
 });
 document.addEventListener("look", () => view.look?.());
 document.addEventListener("beat", () => {

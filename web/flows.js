@@ -26,7 +26,7 @@ export async function flowsView(path) {
         link("flows", { class: "crumb" }, icon("back"), "Flows"),
         heading(
           "Connect a device",
-          [steps, " Its readings then appear under ", link("tables", {}, "Tables"), "."],
+          [steps, " Its readings then appear under ", link("latest", {}, "Data"), "."],
           toRejected,
         ),
       ]

@@ -1,12 +1,13 @@
 // Health: one sentence, five checks in words, then the last minutes as charts. The node makes the words (/api/v1/health).
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
-import { ask, beat, live, load, loadHealth, mayCreate, mayManage, shownHistory } from "./node.js";
+import { ask, beat, live, load, loadHealth, mayManage, shownHistory } from "./node.js";
 import { firingPart } from "./alerts.js";
 import { latestBackup } from "./backup_targets.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
 import { ring } from "./ring.js";
-import { upload } from "./tables.js";
+import { nodeActionsPart } from "./node_actions.js";
+import { upgradePart } from "./upgrade.js";
 
 const spans = [
   [1, "5 minutes"],
@@ -43,18 +44,7 @@ async function dismiss({ code }) {
 }
 const dismissal = (found, kind) => found.dismissible && mayManage() && button("Dismiss", () => dismiss(found), kind);
 
-const wayIn = (action, about) => h("li", {}, action, h("small", {}, about));
-const waysIn = (address) =>
-  h(
-    "ul",
-    { class: "ways" },
-    wayIn(link("flows/mqtt", {}, "Connect by MQTT"), "Tasmota, Zigbee2MQTT, ESPHome or a broker"),
-    wayIn(link("flows/line", {}, "Send line protocol"), "Telegraf, Home Assistant or an InfluxDB client"),
-    mayCreate() && wayIn(button("Import a file…", upload, "link"), "Readings that you already have"),
-    wayIn(link("manual/connect", {}, "Use a Cassandra driver"), say(`${address}, port ${live.health.cql_port}`)),
-  );
-
-function words(found, isEmpty, address) {
+function words(found) {
   const action = found?.action || (mayManage() && actions[found?.code]);
   if (found)
     return [
@@ -63,13 +53,6 @@ function words(found, isEmpty, address) {
       h("p", { class: "lead" }, prose(found.means)),
       h("p", { class: "todo" }, prose(found.todo)),
       h("div", { class: "actions" }, action?.go && h("a", { class: "button main", href: action.go }, say(action.label)), toManual(found, { class: "button" }), dismissal(found)),
-      isEmpty && found.level === "warn" && h("div", { class: "below" }, waysIn(address)),
-    ];
-  if (isEmpty)
-    return [
-      h("h1", {}, "Ready for your first table."),
-      waysIn(address),
-      h("div", { class: "actions below" }, mayCreate() && link("query/first", { class: "button" }, "Create a table"), link("manual/tutorial", { class: "button" }, "Read the tutorial")),
     ];
   return [h("h1", {}, "The node is healthy."), advice().length === 0 && h("p", { class: "lead calm" }, "No action is needed.")];
 }
@@ -78,17 +61,17 @@ function words(found, isEmpty, address) {
 function checksOf(hasBackup) {
   const sharesDisk = troubles().some((f) => f.code === "backup_on_same_disk"),
     scheduled = sharesDisk ? ["Backups", "on a schedule, to the same disk", "warn"] : ["Backups", "on a schedule", "good"];
-  return live.health.checks.map((check) => (hasBackup && check[0] === "Backups" && check[2] === "quiet" ? scheduled : check));
+  return live.health.checks.map((check) => (check[0] !== "Backups" || check[2] !== "quiet" ? check : hasBackup ? scheduled : ["Backups", "no working schedule", "quiet"]));
 }
 
-function verdict(dial, isEmpty, address, hasBackup) {
+function verdict(dial, isAlone, hasBackup) {
   const found = worst(),
     more = live.lostSince > 0 ? [] : [...troubles().slice(1), ...advice()];
   return [
     h(
       "div",
       { class: "words" },
-      words(found, isEmpty, address),
+      words(found),
       more.length > 0 &&
         h(
           "ul",
@@ -102,7 +85,7 @@ function verdict(dial, isEmpty, address, hasBackup) {
           checksOf(hasBackup).map(([term, text, level]) => h("div", { class: level }, h("dt", {}, say(term)), h("dd", {}, say(text)))),
         ),
     ),
-    link("ring", { class: "to-ring" }, dial.element),
+    isAlone ? h("div", { class: "dial" }, dial.element) : link("ring", { class: "dial" }, dial.element),
   ];
 }
 
@@ -166,17 +149,16 @@ function chartsOf({ memory_limit, disk_total }, budget) {
 }
 
 export async function health() {
-  const [{ nodes }, bounds, { tables }, backupAge] = await Promise.all([
+  const [{ nodes, format }, bounds, backupAge] = await Promise.all([
     ask("/api/v1/ring"),
     ask("/api/v1/compaction"),
-    ask("/api/v1/tables?sort=files&count=20"),
     latestBackup(),
   ]);
   const own = nodes.find((n) => n.memory_limit) || nodes[0];
-  const isEmpty = tables.every((t) => /^(telemetry|ringlet_(alerts|fleet)|system.*)$/.test(t.keyspace)) && tables.length < 20;
+  const isAlone = nodes.length === 1;
   const dial = ring(nodes, {
     requestsOf,
-    told: `Ring of ${many(nodes.length, "node")}, ${nodes.filter((n) => n.state !== "down").length} of them up`,
+    told: isAlone ? "Requests of the last three minutes" : `Ring of ${many(nodes.length, "node")}, ${nodes.filter((n) => n.state !== "down").length} of them up`,
   });
   const charts = chartsOf(own, bounds.flash_write_budget);
   const time = h("p", { class: "time", "aria-live": "off" });
@@ -193,7 +175,7 @@ export async function health() {
   const firing = firingPart();
   const judge = () => {
     top.className = `verdict ${worst()?.level || "good"}`;
-    top.replaceChildren(...verdict(dial, isEmpty, own.address, backupAge !== null));
+    top.replaceChildren(...verdict(dial, isAlone, backupAge !== null));
   };
   const range = choice("span", "Time range", spans, live.step, async (step) => {
     live.step = step;
@@ -227,6 +209,8 @@ export async function health() {
         h("header", {}, range, time, pause),
         h("div", { class: "charts" }, charts.map((c) => c.element)),
       ),
+      mayManage() && nodeActionsPart(),
+      isAlone && format?.pending && upgradePart(format),
     ),
     judged: judge,
     refresh: firing.refresh,

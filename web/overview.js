@@ -1,6 +1,7 @@
 // The Overview: all pinned tiles on one page, in the console or behind a display link.
 //
 // The page never stops asking. While the node does not respond, the last values stay and look stale. A revoked link shows none.
+import { firingStrip } from "./alerts.js";
 import { button, h, heading, link } from "./elements.js";
 import { ask, mayManage, Refused } from "./node.js";
 import { lacksReadings, tileCard } from "./tile.js";
@@ -47,6 +48,7 @@ function fitToScreen(element) {
  */
 async function tilesPage(read, isDisplay) {
   const mayEdit = !isDisplay && mayManage(),
+    firing = isDisplay ? null : firingStrip(),
     summary = h("span", { role: "status" }),
     time = h("time", { class: "wall-clock" }),
     failure = h("p", { class: "stale-note", hidden: true }),
@@ -55,12 +57,13 @@ async function tilesPage(read, isDisplay) {
       "p",
       { hidden: true },
       "Open the chart of a series under ",
-      link("tables", {}, "Tables"),
+      link("latest", {}, "Data"),
       ", and press “Pin to Overview”.",
     ),
     element = h(
       "div",
       { class: "overview" },
+      firing?.element,
       heading("Overview", summary, isDisplay ? time : mayEdit && button("Display links…", displayLinksDialog)),
       failure,
       hint,
@@ -115,13 +118,14 @@ async function tilesPage(read, isDisplay) {
     draw();
   }
 
-  await refresh();
+  await Promise.all([refresh(), firing?.refresh()]);
   return {
     element,
     refresh,
     ready: draw,
     isNeverPaused: true,
     tick() {
+      firing?.tick();
       if (performance.now() >= due) refresh();
       draw();
     },

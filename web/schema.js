@@ -20,7 +20,23 @@ async function read(wanted = {}) {
 /** Some tables as they are now, without reading the others. @type {(keyspace: string, names: string[]) => ReturnType<typeof read>} */
 export const tablesNamed = (keyspace, names) => read({ keyspace, tables: names.join() });
 
+/**
+ * The names that a table's writer gave it and its keyspace.
+ * @param {string} keyspace
+ * @param {string} name
+ */
+export async function originalNames(keyspace, name) {
+  /** @type {{ tables: { keyspace: string, table: string, original_keyspace: string | null, original_name: string | null }[] }} */
+  const { tables } = await ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`);
+  const found = tables.find((one) => one.keyspace === keyspace && one.table === name);
+  return [found?.original_keyspace ?? keyspace, found?.original_name ?? name];
+}
+
+// Whether a table is the user's, and not one that the node keeps for itself.
+export const isUsers = (/** @type {{ keyspace: string }} */ { keyspace }) => !/^(telemetry|ringlet_(alerts|fleet)|system(_.*)?)$/.test(keyspace);
+
 export const forgetSchema = () => (known = null);
+/** @returns {ReturnType<typeof read>} */
 export function schema() {
   if (!known)
     known = read().catch((error) => {

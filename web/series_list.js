@@ -1,7 +1,7 @@
 // The series of a table of readings, each with its latest value and a sparkline. Only the series on the page are read, a few each second.
 //
-// Series with a firing alert are marked, and come first.
-import { alertsPath, firingIn } from "./alert_rules.js";
+// Series with a firing alert are marked, and come first. A value is red only if the alert is about its column.
+import { alertsPath, firingIn, isAbout } from "./alert_rules.js";
 import { button, h, link, prose, remember, say } from "./elements.js";
 import { update } from "./form.js";
 import { tableOf } from "./layout.js";
@@ -24,8 +24,8 @@ const pageSize = 25,
   alertsEvery = 5,
   listShort = 1000;
 
-/** A name that wraps between its tags. @param {string} name */
-export const breakable = (name) => name.split(/(?<=,)/).map((tag, i) => [i > 0 && h("wbr"), say(tag)]);
+/** A name that wraps between its tags, or before a value. @param {string} name */
+export const breakable = (name) => name.split(/(?<=[,=])/).map((tag, i) => [i > 0 && h("wbr"), say(tag)]);
 
 /**
  * @param {Layout} layout
@@ -39,13 +39,23 @@ export const chartPath = ({ table }, chosen, fields, options = {}) =>
     JSON.stringify([table.keyspace, table.table, chosen.map((series) => series.key), fields, options]),
   );
 
+/**
+ * A field with a firing alert comes before the one that the user chose last.
+ * @type {(layout: Layout, firing: import("./responses.js").Rule[], remembered: unknown) => Layout["fields"][0]}
+ */
+function firstField({ fields }, firing, remembered) {
+  const alarming = fields.filter((field) => firing.some((rule) => rule.column && isAbout(rule, field))),
+    candidates = alarming.length > 0 ? alarming : fields;
+  return candidates.find(({ name }) => name === remembered) ?? candidates[0];
+}
+
 /** @param {Layout} layout */
 export async function seriesList(layout) {
   const readFiring = async () => firingIn(layout, await ask(alertsPath)),
     columnKey = `column.${tableOf(layout)}`;
   let known = await listSeries(layout),
     firing = await readFiring().catch(() => null),
-    field = layout.fields.find(({ name }) => name === remember(columnKey)) ?? layout.fields[0],
+    field = firstField(layout, [...(firing?.marks.values() ?? [])].flat(), remember(columnKey)),
     first = 0,
     ticks = 0,
     isBusy = false;
@@ -125,10 +135,13 @@ export async function seriesList(layout) {
       element = h("tr", {}, h("td", { class: "pick" }, mark), name, h("td", { class: "recent" }, spark), latest);
     function flag() {
       const rules = firing?.marks.get(id) ?? [];
-      element.classList.toggle("is-firing", rules.length > 0);
+      element.classList.toggle(
+        "is-firing",
+        rules.some((rule) => isAbout(rule, field)),
+      );
       update(
         flags,
-        rules.map((rule) => h("span", { class: "flag" }, say(rule), " is firing")),
+        rules.map((rule) => h("span", { class: "flag" }, say(rule.name), " is firing")),
       );
     }
     return { element, fill, flag };

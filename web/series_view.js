@@ -15,19 +15,19 @@ import {
 import { alertForm } from "./alert_form.js";
 import { filterOf, limitsOf } from "./alert_rules.js";
 import { readLimits } from "./alerts.js";
-import { chartOptions } from "./chart_options.js";
+import { chartOptions, chooseDates } from "./chart_options.js";
 import { correctionForm, mayCorrect } from "./correction.js";
 import { literal } from "./cql.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { watch } from "./form.js";
 import { beforeTime, layoutOf, tableOf, valueSelector } from "./layout.js";
-import { ask, mayManage } from "./node.js";
+import { mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import { always, extentOf, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
 import { reportForm } from "./report.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
-import { tablesNamed } from "./schema.js";
+import { originalNames, tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
 import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { pinForm } from "./tile_forms.js";
@@ -93,18 +93,6 @@ function statementFor(layout, series, fields, { from, to }) {
     `${quoted(time.name)} >= ${bound(from)} AND ${quoted(time.name)} < ${bound(to + 1)}`,
   ];
   return `SELECT ${[quoted(time.name), ...fields.map(valueSelector)].join(", ")} FROM ${tableOf(layout)}\nWHERE ${conditions.join("\n  AND ")}${filters ? " ALLOW FILTERING" : ""};`;
-}
-
-/**
- * The names that a table's writer gave it and its keyspace.
- * @param {string} keyspace
- * @param {string} name
- */
-async function originalNames(keyspace, name) {
-  /** @type {{ tables: { keyspace: string, table: string, original_keyspace: string | null, original_name: string | null }[] }} */
-  const { tables } = await ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`);
-  const found = tables.find((one) => one.keyspace === keyspace && one.table === name);
-  return [found?.original_keyspace ?? keyspace, found?.original_name ?? name];
 }
 
 /** @param {string} path */
@@ -531,7 +519,7 @@ export async function seriesView(path) {
   );
   const element = h(
     "div",
-    {},
+    { class: "chart-page" },
     link(
       "tables/" + encodeURIComponent(JSON.stringify([keyspace, name])),
       { class: "crumb" },
@@ -551,7 +539,13 @@ export async function seriesView(path) {
         button("Query", toQuery),
       ),
     ),
-    h("div", { class: "tools" }, ranges, ending),
+    h(
+      "div",
+      { class: "tools" },
+      ranges,
+      button("Dates…", () => chooseDates(range(), (dates) => show(span, dates)), "plain"),
+      ending,
+    ),
     failure,
     warnings.element,
     chart.element,

@@ -100,7 +100,7 @@ function invite(site) {
             "p",
             {},
             prose(
-              "It works once and is shown only now. At the site, paste it under Sites, or run `ringlet hub join TOKEN`.",
+              "It works once and is shown only now. At the site, paste it under Sites, which is behind “Add a box” under System, or run `ringlet hub join TOKEN`.",
             ),
           ),
           h("p", {}, say(`The site will connect to ${made.addresses.join(", ")}.`)),

@@ -49,7 +49,7 @@ function outlookOf(disk) {
       : `it is full in ${days < 1 ? "less than a day" : `about ${many(Math.round(days), "day")}`}`;
   return `The disk has ${bytes(disk.free_bytes)} free. At the recent write rate, ${outlook}.`;
 }
-const classOf = (i) => (i === 0 ? "" : `figure${i > 2 ? " wide" : ""}`);
+const classOf = (i) => (i === 0 ? "" : `figure${i > 2 ? " wide" : ""}${["files", "tombstones"].includes(columns[i][1]) ? " detail" : ""}`);
 const keyOf = (t) => `${quoted(t.keyspace)}.${quoted(t.table)}`;
 const toTable = (t) => "tables/" + encodeURIComponent(JSON.stringify([t.keyspace, t.table]));
 
@@ -71,7 +71,7 @@ function row(t, most, extent) {
 
 export async function tablesView(path) {
   if (path) return tableView(...JSON.parse(path));
-  const sorted = { by: "size", backwards: false };
+  const sorted = { by: "name", backwards: false };
   const body = h("tbody"),
     count = h("p", { class: "quiet", role: "status" }),
     outlook = h("p", { class: "quiet" }),
@@ -93,6 +93,7 @@ export async function tablesView(path) {
     "aria-label": "Find a table",
     oninput: () => again(),
   });
+  const details = h("input", { type: "checkbox", onchange: () => box.classList.toggle("has-details", details.checked) });
   const heads = columns.map(([label, key], i) =>
     h(
       "th",
@@ -161,7 +162,7 @@ export async function tablesView(path) {
       "div",
       {},
       heading("Tables", null, mayCreate() && button("Import a file…", upload, "main"), mayCreate() && link("query/first", { class: "button" }, "Create a table")),
-      h("div", { class: "tools" }, search, count),
+      h("div", { class: "tools" }, search, count, h("label", { class: "quiet wide" }, details, "Show files and tombstones")),
       outlook,
       box,
       h("p", { class: "quiet below" }, "Small tables are counted. \"About\" is an estimate of this node's rows, in which an overwritten row can count twice."),
@@ -249,6 +250,11 @@ async function tableView(keyspace, name) {
     const text = lines.map((line) => line.at(-1)).join("\n");
     dialog(say(key), h("pre", { class: "whole", tabindex: 0 }, text), [["Copy", () => copy(text)]]);
   };
+  const content = tabbed({ ...(series && { Series: () => series.element }), Rows: () => rows, Columns: columnsTab }),
+    figures = facts && [
+      h("ul", { class: "figures" }, facts.map(([figure, word]) => h("li", {}, h("b", {}, figure), " ", word))),
+      nodes.length > 1 && h("p", { class: "quiet below" }, `These figures are this node's share. The ring has ${many(nodes.length, "node")}.`),
+    ];
   return {
     element: h(
       "div",
@@ -262,9 +268,7 @@ async function tableView(keyspace, name) {
         table && mayCreate() && !keyspace.startsWith("system") && button("Retention…", () => setRetention(table)),
         table && mayManage() && button("Take a snapshot", () => takeSnapshot({ keyspace, table: name })),
       ),
-      facts && h("ul", { class: "figures" }, facts.map(([figure, word]) => h("li", {}, h("b", {}, figure), " ", word))),
-      facts && nodes.length > 1 && h("p", { class: "quiet below" }, `These figures are this node's share. The ring has ${many(nodes.length, "node")}.`),
-      tabbed({ ...(series && { Series: () => series.element }), Rows: () => rows, Columns: columnsTab }),
+      series ? [content, figures] : [figures, content],
     ),
     title: `${keyspace}.${name}`,
     tick: () => series?.tick?.(),

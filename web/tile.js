@@ -61,10 +61,13 @@ function figureOf(line, { chart, unit, read_ms }) {
     remark = isGrowing ? " so far" : !isReading && last && chart?.aggregate === "avg" ? " mean" : "",
     value = isReading ? line.value : (last?.value ?? null),
     text = (isReading ? line.text : null) ?? (value === null ? "–" : valueText(value, isReading ? 6 : 4));
+  const figure = h("b", {}, say(text)),
+    isNumber = /^[-+]?[\d.,]+(e[-+]?\d+)?$/i.test(text);
+  figure.style.setProperty("--characters", String(text.length)); // a number shrinks to fit its tile, and never wraps
   return h(
     "span",
-    { class: text.length > 8 ? "amount long" : "amount" },
-    h("b", {}, say(text)),
+    { class: isNumber ? "amount number" : text.length > 8 ? "amount long" : "amount" },
+    figure,
     value !== null && unit !== "" && [" ", say(unit)],
     h("small", {}, remark),
   );

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { must, open, same, test } from "./browser.mjs";
-import { call, inspect, onDarkPhone, press, submit, until, withNodes } from "./nodes.mjs";
+import { call, goTo, inspect, onDarkPhone, press, submit, until, withNodes } from "./nodes.mjs";
 
 const hostile = "<img\\ src\\=x\\ onerror>"; // as line protocol escapes it
 
@@ -19,7 +19,7 @@ async function withReceiver(run) {
   await run(receiver).finally(() => server.close());
 }
 
-test("An alert made from a chart draws its limit, delivers a message, shows on the first page, and is muted, dismissed and edited", () =>
+test("An alert made from a chart draws its limit, delivers a message, shows under Health, and is muted, dismissed and edited", () =>
   withReceiver((receiver) => withNodes(async ({ start }) => {
     const { url } = await start(),
       status = () => call(url, "/api/v1/alerts");
@@ -50,7 +50,7 @@ test("An alert made from a chart draws its limit, delivers a message, shows on t
     await write(-4, Date.now());
     const message = await until("a message arrives", async () => receiver.messages[0]);
     must(message.path === "/secret" && /warm/.test(JSON.parse(message.body).text) && !/shop/.test(message.body), message.body);
-    await page.getByRole("link", { name: "Health", exact: true }).click();
+    await goTo(page, "System");
     await page.getByRole("heading", { name: "1 alert is firing." }).waitFor();
     same([await page.locator("main img").count(), await page.getByText("No action is needed.").isVisible()], [0, false]);
     await onDarkPhone(page, "alert-first-page");

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { complaints, must, open, same, test } from "./browser.mjs";
-import { call, inspect, press, query, submit, until, withNodes } from "./nodes.mjs";
+import { call, goTo, inspect, press, query, submit, until, withNodes } from "./nodes.mjs";
 
 const tablePath = `/#/tables/${encodeURIComponent('["plant","readings"]')}`;
 const createKeyspace = (name, url) => query(`CREATE KEYSPACE ${name} WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}`, {}, url);
@@ -58,7 +58,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByLabel("Destination").fill(destination);
     await page.getByLabel("Time of day").fill("02:00");
     await page.getByLabel("Time zone").fill("Europe/Berlin");
-    await page.getByLabel("Encrypt").check();
+    same(await page.getByLabel("Encrypt").isChecked(), true);
     const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
     await page.getByRole("dialog").getByText("on the same disk").waitFor();
     await submit(page, "Done");
@@ -66,7 +66,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await page.getByText(/encrypted\. The last backup is/).waitFor();
     await page.getByText("at 02:00 (Europe/Berlin), keeping").waitFor();
     await inspect(page, "backups");
-    await page.getByRole("link", { name: "Health", exact: true }).click();
+    await goTo(page, "System");
     await page.locator(".checks .warn").getByText("on a schedule, to the same disk").waitFor();
     await until("the backup has released its snapshot", async () => (await call(node.url, "/api/v1/snapshots")).snapshots.length === 0);
     await page.getByRole("link", { name: "Backups" }).click();
@@ -76,6 +76,15 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await query("DROP KEYSPACE plant", {}, central.url);
     const restored = spawnSync(process.env.RINGLET_BINARY, ["restore", last_backup, "plant", ...flags], { encoding: "utf8" });
     same([restored.stderr, await count("plant.readings", central.url)], ["", 40]);
+
+    await press(page, "Back up now");
+    same(await page.getByLabel("Destination").inputValue(), destination);
+    await page.getByRole("button", { name: "Back up", exact: true }).click();
+    await page.getByRole("alert").getByText("are encrypted. Choose their key file.").waitFor();
+    await page.getByLabel("Key file").setInputFiles(await key.path());
+    await submit(page, "Back up");
+    await submit(page, "Done");
+    same((await call(node.url, "/api/v1/remote-backups/list", { destination, scheduled: true })).backups.map(({ encrypted }) => encrypted), [true, true]);
 
     await press(page.getByRole("region", { name: "Backup targets" }), "Restore…");
     await page.getByLabel("Keyspace").fill("plant");
@@ -90,6 +99,7 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await other.getByLabel("Destination").fill(destination);
     await other.getByLabel("Key file").setInputFiles(await key.path());
     await submit(other, "List backups");
+    await other.getByLabel("Backup", { exact: true }).selectOption(last_backup);
     await inspect(other, "restore-phone");
     await submit(other, "Restore");
     await other.getByRole("dialog").getByText(`Restored ${last_backup}`).waitFor();
@@ -167,8 +177,9 @@ test("Nodes are invited with replicas of every row, and a dead one is removed on
     await page.goto(`${url}/#/tables/${encodeURIComponent('["lone","readings"]')}`);
     await page.getByRole("alert").getByText("(down: 127.0.0.3)").waitFor();
     await page.getByText("These figures are this node's share.").waitFor();
-    await page.getByRole("link", { name: "Health", exact: true }).click();
+    await goTo(page, "System");
     await page.getByRole("heading", { name: "Disk", exact: true }).waitFor();
+    await page.getByRole("navigation", { name: "System" }).getByRole("link", { name: "Ring" }).waitFor();
     await page.getByRole("link", { name: "Replace or remove the node" }).waitFor();
     await inspect(page, "dead-node");
     await page.getByRole("link", { name: "Replace or remove the node" }).click();

@@ -9,6 +9,7 @@ test("A gateway is claimed on its page, which answers a query and tells which sy
   await page.getByLabel("Your name").fill("admin");
   await page.getByLabel("New password").fill(password);
   await page.getByRole("button", { name: "Claim" }).click();
+  await page.getByRole("link", { name: "System", exact: true }).click();
   await page.locator(".chart").first().waitFor();
   await page.goto(node + "/#/query");
   await page.getByRole("textbox", { name: "CQL" }).fill("SELECT data_center FROM system.local");

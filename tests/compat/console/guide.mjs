@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { must, open, test } from "./browser.mjs";
-import { call, freePort, press, submit, until, withNodes } from "./nodes.mjs";
+import { call, freePort, goTo, press, submit, until, withNodes } from "./nodes.mjs";
 
 const guide = readFileSync("web/first-sensor.md", "utf8");
 const commands = [...guide.matchAll(/^\$ (.*(?:\n {4}.*\n {2}done.*)?)/gm)].map((found) => found[1]);
@@ -15,7 +15,7 @@ test("The guide leads from an empty node to a chart and to the alert that it quo
   withNodes(async ({ start }) => {
     const [mqttPort, phonePort] = [await freePort(), await freePort()],
       { url } = await start("127.0.0.1", ["--mqtt-port", mqttPort]),
-      page = await open(url + "/", { width: 1000, height: 640 });
+      page = await open(url + "/", { width: 1000, height: 520 });
     /** @param {string} beginning */
     function run(beginning) {
       const command = commands.find((one) => one.startsWith(beginning)) ?? "";
@@ -44,8 +44,7 @@ test("The guide leads from an empty node to a chart and to the alert that it quo
     await page.setViewportSize({ width: 1000, height: 760 });
 
     run("for n in");
-    await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Tables" }).click();
-    await page.getByRole("link", { name: /store\.\s*readings/ }).click();
+    await goTo(page, "Data");
     await page.getByRole("link", { name: "freezer" }).click();
     await page.locator(".line-keys button", { hasText: "temp-19.1" }).waitFor();
     await page.getByText("Rule added").waitFor({ state: "hidden" });
@@ -107,7 +106,7 @@ test("The Overview of the README's picture shows values, charts and an alarm", (
       const rule = { name: "too-warm", kind: "above", keyspace: "store", table: "rooms", column: "temp", limit: -15 };
       await call(url, "/api/v1/alerts", { ...rule, tags: { room: "freezer-2" }, every_seconds: 1, to: ["phone"] });
       await fetch(`${url}/write?db=store`, { method: "POST", body: "rooms,room=freezer-2 temp=-10.4" });
-      const page = await open(`${url}/#/overview`, { width: 1280, height: 730 }),
+      const page = await open(`${url}/#/overview`, { width: 1280, height: 800 }),
         tile = (name) => page.locator(".tile", { has: page.getByRole("heading", { name, exact: true }) });
       await tile("Freezer 2").getByText("too-warm").waitFor();
       await tile("Freezer 2").getByText("-10.4").waitFor();

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { open, same, test } from "./browser.mjs";
-import { call, freePort, inspect, until, withNodes } from "./nodes.mjs";
+import { call, freePort, goTo, inspect, until, withNodes } from "./nodes.mjs";
 
 // Publishes over MQTT 3.1.1 at QoS 1, and waits for the acknowledgement.
 function publish(port, topic, payload, token) {
@@ -48,7 +48,7 @@ test("An MQTT rule from the form stores messages and shows rejected ones; a toke
     await page.getByRole("link", { name: "plant.readings" }).click();
     await page.getByRole("row", { name: /north \/ kiln 71\.5/ }).waitFor();
 
-    await page.getByRole("link", { name: "Access" }).click();
+    await goTo(page, "System", "Access");
     await press("Enable authentication…");
     await page.getByLabel("Your name").fill("ada");
     await page.getByLabel("Password", { exact: true }).fill("four words are good");
@@ -105,6 +105,8 @@ test("From the first page, a device gets a listener, a previewed and edited rule
     await page.getByRole("row", { name: '<b> text, new "<i>"' }).waitFor();
     await inspect(page, "rule");
     await press("Add rule");
+    await page.getByRole("dialog").getByText("CQL finds it only in quotes").waitFor();
+    await press("Done");
     await page.setViewportSize({ width: 390, height: 844 });
     await press("Edit…");
     await page.getByLabel("JSON member with the time").fill("Time");

@@ -49,7 +49,7 @@ test("A new node is claimed with its code; then its page wants a login, and tell
     await page.getByRole("alert").waitFor();
     await page.getByLabel("Code").fill(code);
     await page.getByRole("button", { name: "Claim" }).click();
-    await page.locator(".chart").first().waitFor();
+    await page.getByRole("heading", { name: "Ready for your first readings." }).waitFor();
 
     const [cookie] = await page.context().cookies();
     same([cookie.httpOnly, cookie.sameSite], [true, "Strict"]);
@@ -110,6 +110,7 @@ test("A new node is claimed with its code; then its page wants a login, and tell
     await page.getByLabel("Password", { exact: true }).fill("reads only");
     await page.keyboard.press("Enter");
     await page.getByRole("heading", { name: "You are reader." }).waitFor();
+    await page.getByRole("navigation", { name: "System" }).getByRole("link", { name: "Access" }).waitFor();
     same(await page.getByRole("link", { name: "Log", exact: true }).count(), 0);
     await page.goto(node + "/#/log");
     await page.getByRole("heading", { name: "Access denied." }).waitFor();

@@ -100,7 +100,7 @@ test("Markup and script addresses in a page of the manual stay text", async () =
 test("The manual is fetched only when it is opened, and a finding leads to its section", async () => {
   const fetched = [];
   const finding = { level: "bad", code: "writes_fail", title: "T.", means: "M.", todo: "D.", manual: "troubleshooting.md#writes_fail" };
-  const page = await open("/", { before: async (p) => {
+  const page = await open("/#/health", { before: async (p) => {
     p.on("request", (request) => /\/docs|manual\.js/.test(request.url()) && fetched.push(request.url().split("/").at(-1)));
     await p.route("**/api/v1/health", async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), findings: [finding] } }));
   } });

@@ -78,6 +78,12 @@ export async function onDarkPhone(page, name) {
   await page.emulateMedia({ colorScheme: "light" });
 }
 
+// Follows the menu to a tab, and then to one of its views.
+export async function goTo(page, tab, view) {
+  await page.getByRole("navigation", { name: "Views" }).getByRole("link", { name: tab }).click();
+  if (view) await page.getByRole("navigation", { name: tab }).getByRole("link", { name: view, exact: true }).click();
+}
+
 export const press = (page, name) => page.getByRole("button", { name }).click();
 export async function submit(page, name) {
   const dialog = await page.getByRole("dialog").elementHandle();

@@ -71,7 +71,7 @@ const otherTiles = [
 ];
 
 async function pinAndWatch(page, mailServer) {
-  await page.getByRole("main").getByRole("link", { name: "Tables" }).click();
+  await page.getByRole("main").getByRole("link", { name: "Data" }).click();
   await page.getByRole("link", { name: "rooms" }).click();
   await page.getByLabel("Column").selectOption("temp");
   await page.reload();

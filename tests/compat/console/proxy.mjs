@@ -40,7 +40,7 @@ async function logIn(page) {
   await page.getByLabel("Name").fill(administrator.name);
   await page.getByLabel("Password", { exact: true }).fill(administrator.password);
   await press(page, "Log in");
-  await page.locator(".chart").first().waitFor();
+  await page.getByRole("heading", { name: "Ready for your first readings." }).waitFor();
 }
 
 test("Two nodes work under subpaths of one nginx, each with its own login and drafts, and a dead one is reported", () =>
@@ -76,7 +76,7 @@ test("Two nodes work under subpaths of one nginx, each with its own login and dr
       same(await cookies(), [["/plant/north", true]]);
 
       // A request outside the subpath gets 404, which fails the test as one of the browser's complaints.
-      for (const view of ["alerts", "ring", "tables", "backups", "access", "log", "manual/tutorial", "health"]) {
+      for (const view of ["latest", "alerts", "ring", "tables", "backups", "access", "log", "manual/tutorial", "health"]) {
         await page.goto(`${root}/#/${view}`);
         await page.locator(`body[data-at=${view.split("/")[0]}]`).waitFor();
       }

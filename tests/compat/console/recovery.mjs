@@ -61,7 +61,7 @@ test("A box takes over from a dead one after a warning, and the findings after a
     await call(copy.url, "/api/v1/remote-backups/restore", { destination, name });
     const findings = async () => (await call(copy.url, "/api/v1/health")).findings,
       { code, title } = await until("health warns", async () => (await findings()).find(({ dismissible, level }) => dismissible && level === "warn"));
-    const health = await open(copy.url + "/");
+    const health = await open(copy.url + "/#/health");
     await health.getByText(title).waitFor();
     await inspect(health, "dismissible");
     await health.getByRole("button", { name: "Dismiss" }).first().click();

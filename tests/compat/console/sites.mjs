@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { open, same, test } from "./browser.mjs";
-import { call, inspect, onDarkPhone, press, submit, until, withNodes } from "./nodes.mjs";
+import { call, goTo, inspect, onDarkPhone, press, submit, until, withNodes } from "./nodes.mjs";
 
 test("Three sites are invited, join the hub and appear on one chart, and one is revoked", () =>
   withNodes(async ({ folder, start }) => {
@@ -33,6 +33,7 @@ test("Three sites are invited, join the hub and appear on one chart, and one is 
     }
     for (const name of ["east: joined", "Updates from the hub: allowed"]) await atSite.getByRole("heading", { name }).waitFor();
     for (const { url } of sites) await until("the reading is sent", async () => (await call(url, "/api/v1/uplinks")).uplinks[0].sent_rows > 0);
+    await goTo(atSite, "System", "Sites");
     await atSite.getByRole("link", { name: "Uplink" }).click();
     await press(atSite, "Edit");
     await atSite.getByLabel("Send every").fill("10m");
@@ -43,7 +44,7 @@ test("Three sites are invited, join the hub and appear on one chart, and one is 
     await page.goto(`${hub.url}/#/tables/${encodeURIComponent('["plant","boiler"]')}`);
     await press(page, "Chart by site");
     for (const [i, name] of names.entries()) await page.getByRole("button", { name: `${name} 7${i}` }).waitFor();
-    await page.getByRole("link", { name: "Sites", exact: true }).click();
+    await goTo(page, "System", "Sites");
     await page.getByRole("row", { name: /^north.*just now/ }).getByRole("button").click();
     await press(page, "Diagnosis…");
     await press(page, "Request a new one");

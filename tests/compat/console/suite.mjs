@@ -14,6 +14,7 @@ import "./imports.mjs";
 import "./inputs.mjs";
 import "./alerts.mjs";
 import "./overview.mjs";
+import "./start.mjs";
 import "./sites.mjs";
 import "./login.mjs";
 import "./manual.mjs";
@@ -21,6 +22,7 @@ import "./guide.mjs";
 import "./proxy.mjs";
 import "./recovery.mjs";
 import { base, browser, complaints, cql, must, open, runAll, same, test } from "./browser.mjs";
+import { goTo } from "./nodes.mjs";
 
 const axe = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const space = "compat_console";
@@ -42,8 +44,8 @@ async function run(page, text) {
   await page.locator(".result:not([aria-busy])").waitFor();
 }
 
-test("The first view says how the node is in one sentence, and its charts move", async () => {
-  const page = await open();
+test("Health says how the node is in one sentence, and its charts move", async () => {
+  const page = await open("/#/health");
   await page.getByRole("heading", { level: 1 }).waitFor();
   const chart = page.locator(".chart .line").first();
   await chart.waitFor({ state: "attached" }); // a flat line has no height, and counts as hidden
@@ -54,7 +56,7 @@ test("The first view says how the node is in one sentence, and its charts move",
 
 test("The charts tell rates, times to answer, errors and flash, for five minutes as for a week", async () => {
   await cql("SELECT * FROM nowhere.at_all").catch(() => {});
-  const page = await open();
+  const page = await open("/#/health");
   const reading = (title) => page.locator(".chart", { has: page.getByRole("heading", { name: title, exact: true }) }).locator(".reading");
   for (const title of ["Requests", "Latency", "Errors", "Memory", "Disk", "Flash written"]) await reading(title).waitFor();
   await page.locator(".chart", { hasText: "Errors" }).locator(".line.wrong").first().waitFor({ state: "attached" });
@@ -69,7 +71,7 @@ test("The charts tell rates, times to answer, errors and flash, for five minutes
 });
 
 test("An answer that comes late leaves no gap in the charts: the page asks for what it missed", async () => {
-  const page = await open();
+  const page = await open("/#/health");
   await page.locator(".chart").first().waitFor();
   await page.route("**/api/v1/history*", async (route) => {
     const answer = await route.fetch(),
@@ -80,7 +82,7 @@ test("An answer that comes late leaves no gap in the charts: the page asks for w
 });
 
 test("What the node finds is said in its own words, on every page", async () => {
-  const page = await open("/", { before: (p) => p.route("**/api/v1/health", async (route) => {
+  const page = await open("/#/health", { before: (p) => p.route("**/api/v1/health", async (route) => {
     const answer = await route.fetch();
     const finding = { level: "bad", code: "disk_full", title: "The disk is full.", since_ms: Date.now() - 60000, means: "m.", todo: "Run `ringlet <b>x</b>` now.", action: null };
     await route.fulfill({ response: answer, json: { ...(await answer.json()), healthy: false, findings: [finding] } });
@@ -255,8 +257,8 @@ test("Each tab has its own draft, and the history tells how many rows there were
     tabs = [await open("/#/query", { context }), await open("/#/query", { context })];
   const pad = (tab) => tab.getByRole("textbox", { name: "CQL" });
   for (const [i, tab] of tabs.entries()) await pad(tab).fill(`SELECT tab_${i}`);
-  await tabs[0].getByRole("link", { name: "Log", exact: true }).click();
-  await tabs[0].getByRole("link", { name: "Query", exact: true }).click();
+  await goTo(tabs[0], "System", "Log");
+  await goTo(tabs[0], "Data", "Query");
   same(await pad(tabs[0]).inputValue(), "SELECT tab_0");
   same(await pad(await open("/#/query", { context })).inputValue(), "SELECT tab_1");
   await run(tabs[0], `SELECT * FROM ${space}.hundred`);
@@ -356,7 +358,7 @@ test("All rows are saved, not only those in sight, and as the reader wants them"
 });
 
 test("A node that is gone is told with its icon and for how long, and found again", async () => {
-  const page = await open();
+  const page = await open("/#/health");
   await page.locator(".chart").first().waitFor();
   const gone = "**/api/**";
   await page.route(gone, (route) => route.abort());
@@ -429,7 +431,7 @@ test("Backups says so when a snapshot is not on every node", async () => {
 });
 
 test("The keys of the latency chart are squares, which cannot be read as minus signs", async () => {
-  const page = await open("/");
+  const page = await open("/#/health");
   await page.locator(".reading .key").first().waitFor();
   same(await page.evaluate(() => [...document.querySelectorAll(".reading .key")].map((key) => key.offsetWidth / key.offsetHeight)), [1, 1]);
 });
@@ -449,7 +451,7 @@ test("Every view fits a phone, in the dark, and has nothing that a screen reader
     const page = await open("/", { width, height, scheme });
     await page.getByRole("heading", { level: 1 }).waitFor();
     await page.evaluate(axe);
-    for (const view of ["health", "alerts", "ring", "tables", "query", "flows", "backups", "access", "log", "manual/tutorial"]) {
+    for (const view of ["latest", "health", "alerts", "ring", "tables", "query", "flows", "backups", "access", "log", "manual/tutorial"]) {
       await page.goto(`${base}/#/${view}`);
       await page.waitForFunction((name) => document.body.dataset.at === name, view.split("/")[0]);
       const over = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
