@@ -128,6 +128,7 @@ export interface MqttSources {
   filters: string[];
   losses: string[];
   sources: MqttSource[];
+  warnings?: string[];
 }
 
 export interface Mute {

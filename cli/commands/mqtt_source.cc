@@ -48,6 +48,8 @@ void print_sources(const Json& json) {
   const std::string table = text_table({"source", "broker", "state", "node", "stored", "rejected"}, rows) + notes;
   std::fputs(rows.empty() ? "there are no MQTT sources\n" : table.c_str(), stdout);
   std::fflush(stdout);
+  for (const Json& warning : json.value("warnings", Json::array()))
+    std::fprintf(stderr, "warning: %s\n", printable(warning.get<std::string>()).c_str());
   for (const Json& loss : json.value("losses", Json::array()))
     std::fprintf(stderr,
                  "warning: %s. Answers warn of the missing messages until you run `ringlet status --dismiss "

@@ -41,7 +41,7 @@ struct MqttListing {
     archive(shown("port", listener.port), shown("connections", listener.connections), shown("sources", sources), counts,
             shown("suggestions", suggestions), shown("rules", rules).shape("MqttRule"),
             shown("created", created.value_or(false)).only_if(created.has_value()),
-            shown("warnings", warnings).only_if(created.has_value()));
+            shown("warnings", warnings).only_if(created.has_value() || !warnings.empty()));
   }
   ingest::ListenerState listener;
   size_t sources = 0;
@@ -71,9 +71,9 @@ std::optional<ingest::UnknownNames> given_unknown_members(const ingest::RuleChan
 Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttIngest& mqtt) {
   const ingest::RuleChange wanted = read_rule_change(call.body);
   MqttListing listing;
+  const CatalogState before = mqtt.catalog_state();
   if (call.request.method == "POST") {
     const ingest::Writer administrator{who, host_of(call.request.peer)};
-    const CatalogState before = mqtt.catalog_state();
     Result<bool> done;
     if (call.request.path == kMqttChangePath)
       done = co_await mqtt.change_rule(wanted, administrator);
@@ -84,6 +84,7 @@ Task<Response> change_rules(const Call& call, const Identity& who, ingest::MqttI
     listing.warnings = mqtt_rule_warnings(before, mqtt.catalog_state(), wanted);
   } else if (call.request.method == "DELETE") {
     if (const Status removed = co_await mqtt.remove_rule(wanted.filter); !removed) co_return refuse(removed.error());
+    listing.warnings = mqtt_removal_warnings(before, mqtt.catalog_state());
   }
   listing.listener = mqtt.listener();
   listing.sources = mqtt.source_count();
@@ -146,6 +147,9 @@ SetupKind mqtt_rule_kind() {
                    const JsonBody& body) -> Result<std::vector<std::string>> {
     const ingest::RuleChange wanted = read_rule_change(body);
     TRY_STATUS(ingest::check_binding(*before.entries, *after.entries, wanted.applied_to({})));
+    if (const auto rule = ingest::find_rule(*after.entries, wanted.filter))
+      TRY_STATUS(
+          ingest::check_fills_source_column(*before.entries, *rule, after.schema->table(rule->keyspace, rule->table)));
     return mqtt_rule_warnings(before, after, wanted);
   };
   return kind;
@@ -176,7 +180,10 @@ void add_mqtt_requests(Routes& routes, ingest::MqttIngest& mqtt) {
                             .example(R"({"filter": "plant/{site}/{sensor}", "flatten": true})")
                             .returns(kAfterChange),
                         handler);
-  routes.add_for_caller(kind.remove_route("Removes an MQTT rule. Its table remains."), handler);
+  routes.add_for_caller(
+      kind.remove_route(
+          "Removes an MQTT rule. Its table remains. `warnings` names what reads that table, if anything does."),
+      handler);
 }
 
 }  // namespace ringlet::http

@@ -7,21 +7,22 @@
 #include "core/features/alerts/settings.h"
 #include "core/features/ingest/mqtt/lost_topics.h"
 #include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/sources/source.h"
 #include "core/features/overview/tiles.h"
 #include "core/features/rollup/rollup_definition.h"
 
 namespace ringlet::http {
 namespace {
 
-constexpr size_t kNamedReadersMax = 20;
+constexpr size_t kNamesInWarningMax = 20;
 
-std::string readers_in_words(const std::vector<std::string>& readers) {
+std::string names_in_words(const std::vector<std::string>& names) {
   std::string text;
-  for (size_t i = 0; i < std::min(readers.size(), kNamedReadersMax); ++i) {
-    if (i > 0) text += i + 1 == readers.size() ? " and " : ", ";
-    text += readers[i];
+  for (size_t i = 0; i < std::min(names.size(), kNamesInWarningMax); ++i) {
+    if (i > 0) text += i + 1 == names.size() ? " and " : ", ";
+    text += names[i];
   }
-  if (readers.size() > kNamedReadersMax) text += " and " + std::to_string(readers.size() - kNamedReadersMax) + " more";
+  if (names.size() > kNamesInWarningMax) text += " and " + std::to_string(names.size() - kNamesInWarningMax) + " more";
   return text;
 }
 
@@ -35,22 +36,64 @@ std::vector<ingest::LostTopics> topics_lost_to(const CatalogState& before, const
   return ingest::lost_topics(ingest::rules_in(without_change), ingest::rules_in(*after.entries), rule.filter);
 }
 
-// Empty if the administrator has moved or narrowed this very rule, and nothing reads its former table.
+std::string loss_of(const ingest::MqttRule& loser, const std::string& topics) {
+  return (loser.table.empty() ? "the keyspace " : "the table ") + loser.target() + " no longer gets the topics " +
+         topics;
+}
+
+// To be appended to a loss. Empty without readers.
+std::string effect_on(const std::vector<std::string>& readers, const std::string& advice) {
+  return readers.empty() ? "" : ". Their readings will be missing from " + names_in_words(readers) + ". " + advice;
+}
+
+std::vector<std::string> sources_left_out(const CatalogState& state, const ingest::MqttRule& former,
+                                          const ingest::MqttRule& rule) {
+  std::vector<std::string> names;
+  for (const ingest::MqttSource& source : ingest::sources_in(*state.entries)) names.push_back(source.name);
+  names.emplace_back(ingest::kListenerName);
+  std::erase_if(names, [&](const std::string& name) { return !former.applies_to(name) || rule.applies_to(name); });
+  return names;
+}
+
+// Empty if the administrator has moved this very rule and nothing reads its former table, or has left out only removed sources.
 std::string loss_in_words(const CatalogState& state, const ingest::MqttRule& rule, const ingest::LostTopics& loss) {
   const ingest::MqttRule& loser = loss.loser;
   const std::vector<std::string> readers = readers_of_table(state, loser.keyspace, loser.table);
-  const bool is_same_rule = loser.filter == rule.filter;
-  if (is_same_rule && readers.empty()) return "";
-  std::string text = (loser.table.empty() ? "the keyspace " : "the table ") + loser.target() +
-                     " no longer gets the topics " + loss.topics;
-  if (!is_same_rule)
-    text += ", because this rule comes before " + loser.filter + " and a message goes to one table only";
-  else if (loser.target() == rule.target())
-    text += " from the sources that this rule now leaves out";
-  if (readers.empty()) return text;
-  return text + ". Their readings will be missing from " + readers_in_words(readers) + ". " +
-         (loser.target() == rule.target() ? "If you need them, name those sources too"
-                                          : "If you need them there, add the same for " + rule.target());
+  const std::string text = loss_of(loser, loss.topics);
+  const std::string effect =
+      effect_on(readers, loser.target() == rule.target() ? "If you need them, name those sources too"
+                                                         : "If you need them there, add the same for " + rule.target());
+  if (loser.filter != rule.filter)
+    return text + ", because this rule comes before " + loser.filter + " and a message goes to one table only" + effect;
+  if (loser.target() != rule.target()) return readers.empty() ? "" : text + effect;
+  const std::vector<std::string> left_out = sources_left_out(state, loser, rule);
+  return left_out.empty() ? ""
+                          : text + " from " + names_in_words(left_out) + ", which this rule now leaves out" + effect;
+}
+
+// Empty if nothing reads the table, or if another rule fills it with these topics.
+std::string rule_removal_in_words(const CatalogState& after, const ingest::MqttRule& removed) {
+  const std::vector<std::string> readers = readers_of_table(after, removed.keyspace, removed.table);
+  if (readers.empty()) return "";
+  CatalogEntries with_rule = *after.entries;
+  with_rule.emplace(ingest::entry_of(removed).name, ingest::encode_rule(removed));
+  for (const ingest::LostTopics& loss :
+       ingest::lost_topics(ingest::rules_in(with_rule), ingest::rules_in(*after.entries), removed.filter))
+    if (loss.loser.filter == removed.filter)
+      return loss_of(removed, loss.topics) + effect_on(readers, "If you need them, add the rule again");
+  return "";
+}
+
+// Empty if the rule is not bound to the source, unless it took the source's messages into a table that something reads.
+std::string source_removal_in_words(const CatalogState& after, const ingest::MqttRule& rule,
+                                    const std::string& source) {
+  if (!rule.applies_to(source)) return "";
+  const std::vector<std::string> readers = readers_of_table(after, rule.keyspace, rule.table);
+  const std::string text = loss_of(rule, rule.filter) + " from " + source;
+  if (rule.sources.empty())
+    return readers.empty() ? "" : text + effect_on(readers, "If you need them, add the source again");
+  return text + ", to which that rule is still bound" +
+         effect_on(readers, "If you need them, add the source again, or bind the rule to another with --source");
 }
 
 }  // namespace
@@ -89,6 +132,21 @@ std::vector<std::string> mqtt_rule_warnings(const CatalogState& before, const Ca
     warnings.push_back("the new table's name has capitals, so CQL finds it only in quotes: write " + in_cql);
   for (const ingest::LostTopics& loss : topics_lost_to(before, after, *rule))
     if (std::string text = loss_in_words(after, *rule, loss); !text.empty()) warnings.push_back(std::move(text));
+  return warnings;
+}
+
+std::vector<std::string> mqtt_removal_warnings(const CatalogState& before, const CatalogState& after) {
+  std::vector<std::string> warnings;
+  for (const ingest::MqttRule& rule : ingest::rules_in(*before.entries))
+    if (!ingest::find_rule(*after.entries, rule.filter)) warnings.push_back(rule_removal_in_words(after, rule));
+  for (const ingest::MqttSource& source : ingest::sources_in(*before.entries)) {
+    if (ingest::find_source(*after.entries, source.name)) continue;
+    for (const ingest::MqttRule& rule : ingest::rules_in(*after.entries))
+      if (const auto former = ingest::find_rule(*before.entries, rule.filter);
+          former && former->applies_to(source.name))
+        warnings.push_back(source_removal_in_words(after, rule, source.name));
+  }
+  std::erase(warnings, "");
   return warnings;
 }
 

@@ -11,6 +11,7 @@
 #include "core/node/node.h"
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
+#include "net/admin/mqtt_rule_warnings.h"
 #include "net/admin/rules/put.h"
 #include "net/client/address_rule.h"
 #include "net/client/url.h"
@@ -79,9 +80,10 @@ constexpr const char *kSourcesPath = "/api/v1/mqtt/sources", *kSourceFeature = "
 struct SourcesListing {
   template <class Archive>
   void serialize(Archive& archive) {
-    archive(shown("filters", filters), shown("losses", losses), shown("sources", sources).shape("MqttSource"));
+    archive(shown("filters", filters), shown("losses", losses), shown("sources", sources).shape("MqttSource"),
+            shown("warnings", warnings).only_if(!warnings.empty()));
   }
-  std::vector<std::string> filters, losses;
+  std::vector<std::string> filters, losses, warnings;
   std::vector<ingest::SourceOverview> sources;
 };
 
@@ -131,10 +133,11 @@ Result<ingest::SourceSettings> wanted_source(const JsonBody& body, const ingest:
   return source.settings;
 }
 
-Task<Response> list_sources(Node& node) {
+Task<Response> list_sources(Node& node, std::vector<std::string> warnings = {}) {
   const auto& service = node.service<ingest::MqttSources>();
   const ingest::Filters filters = service.filters();
-  SourcesListing listing{.filters = {filters.begin(), filters.end()}, .sources = service.overview()};
+  SourcesListing listing{
+      .filters = {filters.begin(), filters.end()}, .warnings = std::move(warnings), .sources = service.overview()};
   for (const Reminder& loss : service.lost_sessions()) listing.losses.push_back(loss.text);
   co_return Response{.body = dump(json_of(listing))};
 }
@@ -158,12 +161,17 @@ Task<Response> change_sources(const Call& call, Node& node) {
   EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
     return plan_source_request(call, entries, random, node.catalog().format());
   };
+  const auto state = [&node] {
+    return CatalogState{.schema = node.catalog().schema(), .entries = node.catalog().entries()};
+  };
+  const CatalogState before = state();
   Status done = require_format(node.catalog().format(), ingest::kSourcesFormat, kSourceFeature);
   if (node.info().is_witness) done = fail(Errc::invalid, "a witness cannot read the sources: ask a data node");
   if (done) done = co_await change_entry(node.catalog(), kSourceFeature, std::move(plan));
   if (!done) co_return refuse(done.error());
+  std::vector<std::string> warnings = mqtt_removal_warnings(before, state());
   co_await node.service<ingest::MqttSources>().record_sessions();  // a queue that the change has given up
-  co_return co_await list_sources(node);
+  co_return co_await list_sources(node, std::move(warnings));
 }
 
 }  // namespace
@@ -195,7 +203,10 @@ void add_mqtt_source_requests(Routes& routes, Node& node) {
           .example(R"({"name": "plant", "paused": true})")
           .hides_rejected_input(),
       change);
-  routes.add(kind.remove_route("Removes a source. Its session stays at the broker.").hides_rejected_input(), change);
+  routes.add(kind.remove_route("Removes a source. Its session stays at the broker. `warnings` names the rules that are "
+                               "bound to it, and what reads the tables that it could fill.")
+                 .hides_rejected_input(),
+             change);
 }
 
 SetupKind mqtt_source_kind() {

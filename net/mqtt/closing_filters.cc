@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "net/mqtt/packet.h"
-
 namespace ringlet::mqtt {
 namespace {
 
@@ -18,7 +16,7 @@ bool ClosingFilters::note_close(const std::string& filter, std::optional<uint8_t
   History& history = filters_[filter];
   history.closes = refusal ? kClosesToWithhold : std::min(history.closes + 1, kClosesToWithhold);
   if (history.closes < kClosesToWithhold) return false;
-  history.refusal = refusal.value_or(static_cast<uint8_t>(Reason::unspecified));
+  history.refusal = refusal.value_or(kClosedWithoutCode);
   history.pause = std::clamp(Duration{kWithholdBackoff * history.pause.nanos}, kWithholdFirst, kWithholdMax);
   history.retry_at = now + history.pause;
   return true;

@@ -18,6 +18,8 @@
 
 namespace ringlet::mqtt {
 
+constexpr uint8_t kClosedWithoutCode = 0xFF;  // stands in for a reason code, and is none of MQTT's
+
 class ClosingFilters {
  public:
   // The broker closed the connection at this filter. `refusal` is its reason code, if it gave one. Returns whether it is now withheld.

@@ -7,11 +7,32 @@ namespace ringlet::mqtt {
 namespace {
 
 constexpr Duration kCloseFollowsRefusalWithin = seconds(5);
+constexpr size_t kNamedRefusalsMax = 5;
 
 bool is_refusal(uint8_t code) { return code >= static_cast<uint8_t>(Reason::unspecified); }
 
 // Not authorized, topic filter invalid, and shared or wildcard subscriptions not supported.
 bool is_about_filter(uint8_t code) { return code == 0x87 || code == 0x8F || code == 0x9E || code == 0xA2; }
+
+// It ends with the reasons, because the broker's own words may follow.
+std::string refusals_in_words(const std::map<std::string, uint8_t>& refusals) {
+  const bool is_single = refusals.size() == 1;
+  std::string filters, reasons;
+  size_t named = 0;
+  for (const auto& [filter, code] : refusals) {
+    if (named++ == kNamedRefusalsMax) break;
+    filters.append(filters.empty() ? "" : " and ").append(filter);
+    reasons.append(reasons.empty() ? "" : "; ");
+    reasons += code == kClosedWithoutCode ? "it closes the connection" : "its reason code is " + std::to_string(code);
+    if (!is_single) reasons.append(" for ").append(filter);
+  }
+  if (refusals.size() > kNamedRefusalsMax)
+    filters += " and " + std::to_string(refusals.size() - kNamedRefusalsMax) + " more";
+  return "the broker refused the subscription to " + filters + ": bind " + (is_single ? "its rule" : "their rules") +
+         " to other sources with `ringlet mqtt set FILTER --source NAME`, or let the source's user read these topics "
+         "(" +
+         reasons + ")";
+}
 
 }  // namespace
 
@@ -89,12 +110,9 @@ void SubscriptionChanges::repeat_granted() {
 }
 
 std::string SubscriptionChanges::warning() const {
-  for (const auto& [filter, code] : answers_)
-    if (is_refusal(code))
-      return "the broker refused the subscription to " + filter +
-             ": bind its rule to other sources with `ringlet mqtt set FILTER --source NAME`, or let the source's user "
-             "read these topics (its reason code is " +
-             std::to_string(code) + ")";
+  std::map<std::string, uint8_t> refusals = answers_;
+  std::erase_if(refusals, [](const auto& answer) { return !is_refusal(answer.second); });
+  if (!refusals.empty()) return refusals_in_words(refusals);
   for (const auto& [filter, code] : answers_)
     if (code == 0)
       return "the broker grants " + filter + " only at QoS 0, so an outage loses messages: allow QoS 1 there";

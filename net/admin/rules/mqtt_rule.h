@@ -31,7 +31,7 @@ void serialize(Archive& archive, ingest::MqttRule& rule) {
           .flag({"--table", "KEYSPACE.TABLE", custom, "the table for the messages"}),
       setting("format", Choice{rule.format}, "What payloads are. Default: `auto`.", as.one_of("auto|value|json|line"))
           .ignoring_empty()
-          .flag({"--format", "FORMAT"}),
+          .flag({.name = "--format", .value = "FORMAT", .empty = kIgnored}),
       setting("column", rule.column, "The column for a bare value. Default: the only regular column, or `value`.")
           .ignoring_empty()
           .flag({.name = "--column", .value = "COLUMN", .empty = kIgnored}),
@@ -74,7 +74,7 @@ void serialize(Archive& archive, ingest::MqttRule& rule) {
       setting("time_unit", Choice{rule.time_unit_ns, {0, 1'000'000'000, 1'000'000, 1000, 1}},
               "What a time counts since 1970. Default: `auto`, by its magnitude.", as.one_of("auto|s|ms|us|ns"))
           .ignoring_empty()
-          .flag({"--time-unit", "UNIT"}),
+          .flag({.name = "--time-unit", .value = "UNIT", .empty = kIgnored}),
       setting("time_zone", zone, "The zone of times that name none, such as `Europe/Berlin`. Default: `UTC`.")
           .ignoring_empty()
           .flag({.name = "--time-zone", .value = "ZONE", .empty = kIgnored}),
@@ -83,13 +83,13 @@ void serialize(Archive& archive, ingest::MqttRule& rule) {
               "otherwise `reject`.",
               as.one_of("reject|ignore|add"))
           .ignoring_empty()
-          .flag({"--unknown-members", "WHAT"}),
+          .flag({.name = "--unknown-members", .value = "WHAT", .empty = kIgnored}),
       setting("consistency",
               Choice{rule.level, {code(Consistency::one), code(Consistency::quorum), code(Consistency::all)}},
               "The replicas that store a message before it is acknowledged. Default: `one`.",
               as.one_of("one|quorum|all"))
           .ignoring_empty()
-          .flag({"--consistency", "LEVEL"}));
+          .flag({.name = "--consistency", .value = "LEVEL", .empty = kIgnored}));
   rule.table = table.value_or("");
   rule.time_zone = zone == "UTC" ? "" : zone;
 }

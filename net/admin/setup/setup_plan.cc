@@ -10,6 +10,7 @@
 #include "core/base/utf8.h"
 #include "core/features/setup/schema_match.h"
 #include "net/admin/json_body.h"
+#include "net/admin/mqtt_rule_warnings.h"
 #include "net/admin/setup/access_plan.h"
 #include "net/admin/setup/planner.h"
 #include "net/admin/setup/setup_export.h"
@@ -275,6 +276,8 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
     if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind));
   TRY_STATUS(check_rollup_sources(planner, *state.schema));
   TRY_STATUS(review_rules(planner, state));
+  for (const std::string& note : mqtt_removal_warnings(state, planner.draft.state()))
+    planner.plan.notes.push_back(note);
   need_schema_consents(planner, *state.schema);
   TRY_STATUS(plan_records(planner, state));
 

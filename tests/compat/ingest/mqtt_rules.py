@@ -1,9 +1,12 @@
 """MQTT rules say what they take: from which sources, from which tables, and into which one."""
 
+import contextlib
 import json
+import socket
+import threading
 
 from kit import Publisher, Server, until
-from mqtt_broker import Broker, findings
+from mqtt_broker import Broker, findings, source_of
 from suite import done, refused, test
 
 HOST, OTHER_HOST = "127.0.31.1", "127.0.31.2"
@@ -94,8 +97,113 @@ def missing_values() -> None:
     """In a numeric column, unavailable and unknown are missing values and no rejections"""
     with Server(host=HOST) as node, Publisher(node) as device:
         node.mqtt("add", "ha/{sensor}", "--table", "plant.ha")
-        for payload in ("unknown", "1", "unavailable", {"value": "unavailable", "state": "unknown"}):
+        for payload in ("unknown", "1", "unavailable", '"unavailable"', '"Unknown"', {"value": "unavailable", "state": "unknown"}):
             assert device.publish("ha/a", payload) == 0
         assert node.values("SELECT value, state FROM plant.ha") == [(1, None), (None, "unknown")]
         counts = node.request("GET", "/api/v1/mqtt").json()
-        assert (counts["missing_values"], counts["rejected"], counts["skipped_members"]) == (3, 0, 0)
+        assert (counts["missing_values"], counts["rejected"], counts["skipped_members"]) == (5, 0, 0)
+
+
+@test
+def source_column_stays() -> None:
+    """No rule leaves the key column for the source's name empty, whether a command or a setup file changes it"""
+    with Server(host=HOST) as node, Publisher(node) as device:
+        node.mqtt("add", "pw/{d}", "--table", "p.pw", "--source-column", "broker")
+        for flags in (("--source-column", ""), ("--no-source-column",), ("--source-column", "other")):
+            refused(node.command("mqtt", "set", "pw/{d}", *flags), "primary key", "new table")
+        refused(node.command("mqtt", "add", "more/{d}", "--table", "p.pw"), "--source-column")
+        file = node.folder / "setup.toml"
+        file.write_text('[[mqtt_rule]]\nfilter = "pw/{d}"\nkeyspace = "p"\ntable = "pw"\n')
+        refused(node.command("setup", "apply", file), "--source-column")
+        node.mqtt("add", "named/{broker}/{d}", "--table", "p.pw")
+        device.publish("pw/a", "1")
+        assert node.values("SELECT broker, value FROM p.pw") == [("@listener", 1)]
+        node.mqtt("set", "pw/{d}", "--no-source-column", "--table", "p.plain")
+
+
+@test
+def lost_sources() -> None:
+    """Binding a rule, removing it and removing its source each name the table that loses topics, and what reads it"""
+    with Server(host=HOST) as node, (north := Broker(node, host=HOST)).run(), (south := Broker(node, host=OTHER_HOST)).run():
+        def warning(*words: str) -> str:
+            return str(done(node.command("mqtt", *words)).err)
+
+        node.mqtt("source", "add", "north", "--url", north.url)
+        node.mqtt("source", "add", "south", "--url", south.url)
+        for name in ("r", "read", "unread"):
+            node.mqtt("add", name + "/{d}", "--table", "p." + name)
+        assert "p.r no longer gets the topics r/+ from north and @listener" in warning("set", "r/{d}", "--source", "south")
+        assert "no longer gets" not in warning("set", "r/{d}", "--source", "south", "--source", "@listener")
+        for name in ("r", "read"):
+            done(node.command("alert", "add", "low_" + name, "--table", "p." + name, "--column", "value", "--below", "1"))
+        done(node.command("rollup", "add", "p.r", "--every", "1h"))
+
+        text = warning("source", "remove", "south")
+        for part in ("p.r no longer gets the topics r/{d} from south", "the alert low_r and the roll-up p.r_3600s", "the alert low_read"):
+            assert part in text, text
+        assert "p.unread" not in text, text
+        assert "no longer gets" not in warning("set", "r/{d}", "--source", "@listener") + warning("remove", "unread/{d}")
+        text = warning("remove", "r/{d}")
+        assert "p.r no longer gets the topics r/+" in text and "the alert low_r and the roll-up p.r_3600s" in text, text
+
+        file = node.folder / "setup.toml"
+        file.write_text('[[mqtt_rule]]\nfilter = "file/{d}"\nkeyspace = "p"\ntable = "read"\n')
+        done(node.command("setup", "apply", file))
+        file.write_text("revision = 1\n")
+        pruned = done(node.command("setup", "apply", file, "--prune"))
+        assert "p.read no longer gets the topics file/+" in pruned.out + pruned.err, pruned
+
+
+@test
+def refused_filters() -> None:
+    """A source names each filter that its broker refuses, with that filter's own reason"""
+    def answer(client: socket.socket) -> None:
+        while head := client.recv(2, socket.MSG_WAITALL):
+            body = client.recv(head[1], socket.MSG_WAITALL)
+            if b"closes/" in body:
+                return
+            code = b"\x80" if b"denied/" in body else b"\x01"
+            client.sendall({0x10: b"\x20\2\0\0", 0x82: b"\x90\3" + body[:2] + code, 0xC0: b"\xd0\0"}.get(head[0], b""))
+
+    with Server(host=HOST) as node, socket.create_server((OTHER_HOST, 0)) as broker:
+        def serve() -> None:
+            with contextlib.suppress(OSError):
+                while True:
+                    with broker.accept()[0] as client, contextlib.suppress(ConnectionError):
+                        answer(client)
+
+        threading.Thread(target=serve, daemon=True).start()
+        for name in ("closes", "denied", "granted"):
+            node.mqtt("add", name + "/{d}", "--table", "p.t")
+        node.mqtt("source", "add", "plant", "--url", f"mqtt://{OTHER_HOST}:{broker.getsockname()[1]}", "--protocol", "3.1.1")
+        reasons = "(it closes the connection for closes/+; its reason code is 128 for denied/+)"
+        until("both filters are named", lambda: reasons in source_of(node)["warning"])
+        until("health names them", lambda: reasons in json.dumps(node.request("GET", "/api/v1/health").json()))
+
+
+@test
+def moved_device() -> None:
+    """A series that moves from a source to the listener is no finding, until it moves back"""
+    with Server(host=HOST) as node, (north := Broker(node, host=HOST)).run(), Publisher(north) as remote, Publisher(node) as local:
+        def publish(device: Publisher, count: int) -> None:
+            device.publish("l/a", {"time": 1_700_000_000 + count, "value": count})
+            until("it is stored", lambda: node.values("SELECT count(*) FROM p.l") == [(count,)])
+
+        node.mqtt("add", "l/{d}", "--table", "p.l")
+        node.mqtt("source", "add", "north", "--url", north.url)
+        wait_for_sources(node, {"north": ["l/+"]})
+        publish(remote, 1)
+        publish(local, 2)
+        assert "mqtt_series_mixed" not in findings(node)
+        publish(remote, 3)
+        until("the series is reported", lambda: "mqtt_series_mixed" in findings(node))
+
+
+@test
+def empty_choices() -> None:
+    """An empty choice is no change, so alone it is wrong usage"""
+    with Server(host=HOST) as node:
+        node.mqtt("add", "a/{d}", "--table", "p.a", "--format", "json")
+        for flag in ("--format", "--time-unit", "--unknown-members", "--consistency"):
+            assert node.command("mqtt", "set", "a/{d}", flag, "").code == 2, flag
+        assert node.mqtt("set", "a/{d}", "--format", "", "--flatten")["rules"][0]["format"] == "json"

@@ -73,8 +73,9 @@ Status read_time(const MqttRule& rule, const JsonValue* member, Message& message
                   " is neither a count since 1970 nor like 2026-01-31T12:00:00Z, in the years 1677 to 2262");
 }
 
-// Home Assistant's words for a sensor without a reading.
+// Home Assistant's words for a sensor without a reading. Its to_json filter puts them in quotes.
 bool is_missing_state(std::string_view text) {
+  if (text.size() > 2 && text.starts_with('"') && text.ends_with('"')) text = text.substr(1, text.size() - 2);
   return equal_ignoring_case(text, "unavailable") || equal_ignoring_case(text, "unknown");
 }
 

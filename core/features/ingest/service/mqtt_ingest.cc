@@ -193,6 +193,7 @@ Task<Result<bool>> MqttIngest::change_rule(RuleChange change, const Writer& admi
     TRY(MqttRule rule, with_existing_names(schema, change.applied_to(stored)));
     if (!change.names_unknown && (created || starts_flattening)) rule.unknown = UnknownNames::add;
     TRY_STATUS(check_rule(rule, schema.table(rule.keyspace, rule.table)));
+    TRY_STATUS(check_fills_source_column(entries, rule, schema.table(rule.keyspace, rule.table)));
     TRY_STATUS(check_other_rules(entries, rule));
     return entry_of(rule);
   };
@@ -207,6 +208,7 @@ Task<Result<bool>> MqttIngest::prepare_table(const MqttRule& rule, const Writer&
   CO_TRY_STATUS(check_share_format(*node_.catalog().entries(), rule, node_.catalog().format()));
   CO_TRY_STATUS(check_rule(rule, table));
   CO_TRY_STATUS(check_binding(*node_.catalog().entries(), *node_.catalog().entries(), rule));
+  CO_TRY_STATUS(check_fills_source_column(*node_.catalog().entries(), rule, table));
   if (rule.table.empty() || table) {
     CO_TRY_STATUS(co_await ingest_.create_keyspace(rule.keyspace, administrator));
     co_return false;

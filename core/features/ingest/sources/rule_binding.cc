@@ -24,4 +24,24 @@ Status check_binding(const CatalogEntries& before, const CatalogEntries& after, 
   return {};
 }
 
+Status check_fills_source_column(const CatalogEntries& before, const MqttRule& rule, const TableRef& table) {
+  if (!table) return {};
+  const MqttRule former = find_rule(before, rule.filter).value_or(MqttRule());
+  const auto fills = [](const MqttRule& one, const std::string& name) {
+    return one.source_column == name ||
+           std::ranges::count(one.keys, name) + std::ranges::count(named_levels(one.filter), name) > 0;
+  };
+  for (const MqttRule& other : rules_in(before)) {
+    const std::string& name = other.source_column;
+    if (name.empty() || other.target() != rule.target() || fills(rule, name)) continue;
+    const Column* const column = table->find(name);
+    if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_) continue;
+    if (former.target() == rule.target() ? !fills(former, name) : rule.format == PayloadFormat::line) continue;
+    return fail(Errc::invalid, "the primary key of " + rule.target() + " holds the source's name in " + excerpt(name) +
+                                   ", and cannot change: give the rule that column with --source-column, or name a "
+                                   "new table with --table, which the rule then creates");
+  }
+  return {};
+}
+
 }  // namespace ringlet::ingest

@@ -1,4 +1,4 @@
-// Whether the sources that MQTT rules are bound to exist. Pure.
+// Whether the sources that MQTT rules are bound to exist, and whether a rule stores their names where its table needs them. Pure.
 //
 // A rule keeps the name of a source that is removed, so it takes that source's messages again if the source comes back.
 #pragma once
@@ -13,5 +13,8 @@ namespace ringlet::ingest {
 std::vector<std::string> missing_sources(const CatalogEntries& entries, const MqttRule& rule);
 // Errc::invalid if the rule names a source that `after` lacks, unless the rule with its filter in `before` names it too.
 Status check_binding(const CatalogEntries& before, const CatalogEntries& after, const MqttRule& rule);
+// Errc::invalid if a rule in `before` stores the source's name in a key column of `table`, and this rule would leave that column
+// empty. `table` is the rule's, or null. A stored rule that already does without the column passes.
+Status check_fills_source_column(const CatalogEntries& before, const MqttRule& rule, const TableRef& table);
 
 }  // namespace ringlet::ingest
