@@ -2,6 +2,7 @@
 #include "cli/transfer/column_types.h"
 
 #include "cli/transfer/import_values.h"
+#include "cli/transfer/split_time.h"
 #include "cli/transfer/value_advice.h"
 
 namespace ringlet::cli {
@@ -61,10 +62,44 @@ std::string problem_of(const std::string& name, const std::string& text, TypeKin
 }
 
 std::unexpected<Error> refusal(const std::string& problem) {
-  return fail(Errc::invalid, problem + (problem.contains("add --") ? "" : kCorrectAdvice) + kTextAdvice);
+  return fail(Errc::invalid,
+              problem + (problem.contains("add --") || problem.contains("--null") ? "" : kCorrectAdvice) + kTextAdvice);
+}
+
+// Such as `time` or `date_(utc)`, but not `opening_time` or `time_zone`.
+bool names_only_time(std::string name) {
+  name.resize(std::min(name.find_first_of("([,"), name.size()));
+  std::erase_if(name, [](char c) { return c == '_' || c == '/' || c == '.'; });
+  for (const std::string_view zone : {"utc", "gmt", "local"}) {
+    if (name.starts_with(zone)) name.erase(0, zone.size());
+    if (name.ends_with(zone)) name.resize(name.size() - zone.size());
+  }
+  constexpr std::string_view kNames[] = {"time", "ts", "timestamp", "date", "datetime"};
+  return std::ranges::count(kNames, name) > 0;
 }
 
 }  // namespace
+
+std::string why_no_time(const SurveyedColumn& sample, const Survey& survey) {
+  if (sample.type != TypeKind::text || !names_time(sample.name) || names_identifier(sample.name) ||
+      has_word(sample.name, {"zone", "format", "unit"}))
+    return {};
+  std::optional<size_t> first;
+  size_t present = 0, timelike = 0;
+  for (size_t row = 0; row < sample.values.size(); ++row) {
+    if (!sample.values[row]) continue;
+    ++present;
+    if (sample.values[row]->find_first_of("0123456789#") == std::string::npos) continue;
+    ++timelike;
+    if (!first) first = row;
+  }
+  if (!first || 2 * timelike <= present) return {};
+  const std::string_view text = without_blanks(*sample.values[*first]);
+  return "line " + std::to_string(survey.lines[*first]) + " has " + quoted_excerpt(text) +
+         (text.starts_with("##") ? ", which a spreadsheet shows in a narrow column; widen it and save the file again"
+          : is_clock_text(text)  ? ", which has no date; add the date to the file, or name its field in --join-time"
+                                 : "; write times as 2026-12-31 23:59:00, or describe their format with --date-format");
+}
 
 bool names_time(const std::string& name) {
   return has_word(name, {"time", "ts", "timestamp", "date", "datetime", "epoch", "at"});
@@ -138,7 +173,11 @@ Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, cons
     times += is_time ? 1 : 0;
     if (!is_time && !text.empty() && !odd) odd = row;
   }
-  if (!odd || 2 * times <= sample.values.size()) return {};
+  if (!odd || 2 * times <= sample.values.size()) {
+    const std::string why = names_only_time(sample.name) ? why_no_time(sample, survey) : "";
+    if (why.empty()) return {};
+    return fail(Errc::invalid, "column " + sample.name + " cannot be read as times: " + why + kTextAdvice);
+  }
   return fail(Errc::invalid, "column " + sample.name + " holds times, but line " + std::to_string(survey.lines[*odd]) +
                                  " has " + quoted_excerpt(sample.values[*odd].value_or("")) +
                                  (*odd == 0 ? "; skip a title with --skip-lines, or a row of units with --skip-rows"

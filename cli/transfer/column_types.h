@@ -17,6 +17,8 @@ TypeKind type_of(const SurveyedColumn& sample, const FileOptions& options);
 Status check_notation(const SurveyedColumn& sample, const FileOptions& options);
 // For a file without any time: fails if this column is meant to be one.
 Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options);
+// With advice. Empty unless the column is text although its name and its values suggest a time.
+std::string why_no_time(const SurveyedColumn& sample, const Survey& survey);
 bool holds_odd_readings(const SurveyedColumn& sample, const FileOptions& options);  // text that is mostly measurements
 
 // The first value that is no number or date, in a text column whose sample has many that are.

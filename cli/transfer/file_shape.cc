@@ -42,6 +42,28 @@ bool has_words_and_number(BytesView line) {
   return blank != BytesView::npos && line.find_first_not_of("0123456789.+-", blank + 1) == BytesView::npos;
 }
 
+// Only its words tell a message from a short list of names. `title` is the first of `lines` that are not empty.
+bool is_message(BytesView title, size_t lines, bool has_phrases) {
+  constexpr size_t kMessageLinesMax = 30;
+  if (lines > kMessageLinesMax) return false;
+  const std::string text = lower_case(title);
+  const bool has_status = text.size() >= 3 && (text[0] == '4' || text[0] == '5') &&
+                          std::min(text.find_first_not_of("0123456789"), text.size()) == 3;
+  const bool is_sentence = std::ranges::count(text, ' ') > 1 && (text.ends_with('.') || text.ends_with('!'));
+  if (has_status || is_sentence || text.starts_with("http/") || text.contains("error:")) return true;
+  const auto has_any = [&text](std::initializer_list<const char*> words) {
+    return std::ranges::any_of(words, [&text](const char* word) { return text.contains(word); });
+  };
+  if (has_any({"access denied", "permission denied", "server error", "bad gateway", "bad request", "gateway time",
+               "service unavailable", "too many requests", "please ", "went wrong", "error occurred"}))
+    return true;
+  const bool is_error = text == "error" || text.starts_with("error 4") || text.starts_with("error 5");
+  return has_phrases &&
+         (is_error || has_any({"denied", "forbidden", "unauthori", "not authori", "not found", "not allowed",
+                               "unavailable", "expired", "exceeded", "invalid ", " failed", " required", "timed out",
+                               "log in", "sign in", "sorry", "for maintenance", "under maintenance"}));
+}
+
 }  // namespace
 
 std::optional<char> stated_delimiter(BytesView text) {
@@ -72,10 +94,13 @@ Status check_single_column(CsvFormat format, BytesView text, uint64_t lines_skip
     text.remove_prefix(end);
   }
   size_t filled = 0, last_filled = 0, spaced = 0;
+  BytesView title;
+  bool has_phrases = false;
   for (size_t i = 0; i < lines.size(); ++i) {
     const BytesView line = without_blanks(lines[i], " \t\r\n");
     if (line.empty()) continue;
-    ++filled;
+    has_phrases |= filled > 0 && line.contains(' ');
+    if (filled++ == 0) title = line;
     last_filled = i;
     spaced += has_words_and_number(line) ? 1 : 0;
   }
@@ -88,6 +113,9 @@ Status check_single_column(CsvFormat format, BytesView text, uint64_t lines_skip
   }
   if (filled < 2) return {};
   if (lines.front().contains('\0')) return fail(Errc::invalid, "this is binary data, not CSV; export the data as CSV");
+  if (is_message(title, filled, has_phrases))
+    return fail(Errc::invalid, "this seems to be a message, not CSV, because it begins with " + quoted_excerpt(title) +
+                                   "; download or export the data again" + kOneColumnAdvice);
   if (std::ranges::all_of(lines, [](BytesView line) {
         return line.find_first_of(",;\t") != line.npos || without_blanks(line).empty();
       }))

@@ -5,6 +5,7 @@
 #include "cli/transfer/import_values.h"
 #include "cli/transfer/local_times.h"
 #include "cli/transfer/repeat_counter.h"
+#include "cli/transfer/unpadded_times.h"
 #include "core/base/checksum.h"
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
@@ -15,21 +16,65 @@ namespace {
 
 constexpr size_t kSampleRowsMax = 50'000, kSampleBytesMax = 4u << 20, kTitleLinesMax = 30;
 
+Result<ImportSource> open_source(const SurveyInput& input, FileOptions options) {
+  if (input.text) {
+    options.path = "-";
+    options.encoding = Encoding::utf8;
+    options.pieces = [rest = *input.text]() mutable -> Result<std::string> {
+      return std::string(std::exchange(rest, {}));
+    };
+  }
+  TRY(ImportSource source, ImportSource::open(options));
+  if (!input.is_all) source.ignore_unfinished_record();
+  TRY_STATUS(source.find_own_columns(options));
+  return source;
+}
+
+// Under the names that --points takes.
+void add_arrays(const std::string& prefix, const JsonValue& object, std::vector<std::string>& names) {
+  constexpr size_t kNamesMax = 8;
+  for (size_t i = 0; i < object.names.size() && names.size() < kNamesMax; ++i) {
+    const std::string name = prefix + object.names[i];
+    if (object.items[i].kind == JsonValue::Kind::array && std::ranges::count(names, name) == 0) names.push_back(name);
+    add_arrays(name + '_', object.items[i], names);
+  }
+}
+
+// An object without the array is one row, so a misspelled --points would make one row of each.
+Status check_points(const SurveyInput& input) {
+  FileOptions whole = input.options;
+  whole.points.clear();
+  whole.joined_time.clear();
+  whole.rows_skipped = 0;
+  TRY(ImportSource source, open_source(input, whole));
+  std::vector<std::string> arrays;
+  for (size_t objects = 0, bytes = 0; objects < kSampleRowsMax && bytes <= kSampleBytesMax; ++objects) {
+    TRY(const CsvReader::Next next, source.next());
+    if (next == CsvReader::Next::end && objects == 0) return {};
+    if (next == CsvReader::Next::end) break;
+    bytes += source.text().size();
+    auto json = parse_record(source.text());
+    if (!json && objects == 0) return {};  // the sample reports it
+    if (!json) continue;
+    ingest::JsonPoints points;
+    TRY_STATUS(points.find(*json, input.options.points, /*is_message=*/false));
+    if (points.has_member()) return {};
+    add_arrays("", *json, arrays);
+  }
+  std::string advice;
+  for (const std::string& name : arrays)
+    advice += (advice.empty() ? "add" : " or") + (" --points " + quoted_excerpt(name));
+  return fail(Errc::invalid, "--points names " + quoted_excerpt(input.options.points) +
+                                 ", but the file's first objects have " +
+                                 (arrays.empty() ? "no array; " : "no such array; " + advice + " instead, or ") +
+                                 "leave out --points to import each object as one row");
+}
+
 // The rows of a file by its own columns. Those that no table could take are skipped and counted.
 class Rows {
  public:
   static Result<Rows> open(const SurveyInput& input) {
-    FileOptions options = input.options;
-    if (input.text) {
-      options.path = "-";
-      options.encoding = Encoding::utf8;
-      options.pieces = [rest = *input.text]() mutable -> Result<std::string> {
-        return std::string(std::exchange(rest, {}));
-      };
-    }
-    TRY(ImportSource source, ImportSource::open(options));
-    if (!input.is_all) source.ignore_unfinished_record();
-    TRY_STATUS(source.find_own_columns(options));
+    TRY(ImportSource source, open_source(input, input.options));
     return Rows(std::move(source), input.errors_max);
   }
 
@@ -244,6 +289,11 @@ bool fits(const std::string& text, TypeKind kind, const FileOptions& options) {
 
 Result<Survey> read_sample(const SurveyInput& input) {
   TRY(Rows rows, Rows::open(input));
+  if (!input.options.points.empty()) TRY_STATUS(check_points(input));
+  if (joins_time_of_day(input.options)) {
+    TRY(ImportSource ahead, open_source(input, input.options));
+    TRY_STATUS(refuse_unpadded_times(ahead, input.options));
+  }
   Survey survey{.is_annotated = rows.source().annotated().has_value()};
   while (survey.lines.size() + rows.rejected() < kSampleRowsMax || survey.lines.empty()) {
     TRY(const bool has_row, rows.next());

@@ -9,6 +9,7 @@
 #include "cli/client/text_table.h"
 #include "cli/transfer/missing_table.h"
 #include "cli/transfer/pipe_copy.h"
+#include "cli/transfer/unpadded_times.h"
 #include "core/base/numbers.h"
 #include "core/data/identifier.h"
 #include "core/data/json.h"
@@ -64,7 +65,7 @@ Result<ImportSummary> Importer::run(const ImportOptions& options) {
 }
 
 Result<ImportSummary> Importer::import_file(ImportOptions options) {
-  if (options.file.zone && !options.file.zone->is_fixed()) {
+  if ((options.file.zone && !options.file.zone->is_fixed()) || joins_time_of_day(options.file)) {
     TRY(options.file, rereadable(options.file));
   }
   const auto table = TableName::parse(options.table);
@@ -155,6 +156,11 @@ Status Importer::prepare() {
   const TableFacts& facts = facts_;
   TRY_STATUS(prepare_constants());
   TRY_STATUS(source_.find_columns(options_.file, source_columns_));
+  if (joins_time_of_day(options_.file)) {
+    TRY(ImportSource ahead, ImportSource::open(options_.file));
+    TRY_STATUS(ahead.find_columns(options_.file, source_columns_));
+    TRY_STATUS(refuse_unpadded_times(ahead, options_.file));
+  }
   // What a keyspace without durable writes acknowledged may be gone after the node's end: then begin anew.
   keeps_marks_ = options_.keeps_marks && facts.durable_writes && source_.input().can_go_on() && !source_.annotated() &&
                  !source_.is_json();

@@ -5,6 +5,8 @@
 
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/dataset/json_records.h"
+#include "cli/transfer/split_time.h"
+#include "cli/transfer/value_advice.h"
 #include "core/features/ingest/limits.h"
 
 namespace ringlet::cli {
@@ -35,6 +37,48 @@ Status check_member(const std::string& name, const JsonValue& value, bool is_onl
   for (size_t i = 0; i < value.names.size(); ++i)
     TRY_STATUS(check_member(name + '_' + value.names[i], value.items[i], is_only_object, skipped));
   return {};
+}
+
+// Such as 2026-01-05T08:00, 05.01.2026 or 2026-01. With a short year, it could as well be a version number.
+bool is_dated(const std::string& name) {
+  const std::string day = name.substr(0, name.find_first_of(" T_"));
+  if (day.size() == 7 && day[4] == '-')
+    return is_day_text(day + "-01") && (day.starts_with("19") || day.starts_with("20"));
+  return is_day_text(day) && is_date_with_full_year(day);
+}
+
+bool is_epoch(const std::string& name) {
+  const size_t digits = std::min(name.find('.'), name.size());
+  return name.starts_with('1') && digits >= 10 && digits % 3 == 1 && name.find_first_not_of("0123456789.") == name.npos;
+}
+
+// One long number may be a serial number, and times of day in each of many objects may be a schedule.
+Status check_is_not_keyed_by_time(const JsonValue& value, bool is_only_object, std::span<const std::string> skipped) {
+  size_t likely = 0;
+  for (size_t i = 0; i < value.items.size(); ++i) {
+    const std::string name = i < value.names.size() ? value.names[i] : "";
+    if (is_among(name, skipped)) continue;
+    likely += is_epoch(name) || (is_only_object && is_clock_text(name)) ? 1 : 0;
+    if (likely > 1 || is_dated(name))
+      return fail(Errc::invalid, "times such as " + quoted_excerpt(name) +
+                                     " are the names of members, so each would become a column; save the file as "
+                                     "CSV, or with an object for each row that has its time as a value" +
+                                     kOneRowAdvice);
+    TRY_STATUS(check_is_not_keyed_by_time(value.items[i], is_only_object, skipped));
+  }
+  return {};
+}
+
+// Such as {"status": 403, "message": "Access denied"}.
+bool is_error_answer(const JsonValue& object) {
+  const auto is_problem = [](const std::string& name) {
+    const std::string word = column_name_of(name);
+    return word.starts_with("error") || word == "message" || word == "detail" || word == "reason";
+  };
+  const std::string others[] = {"status", "statuscode", "status_code", "code", "cod", "success", "ok", "title", "type"};
+  return std::ranges::any_of(object.names, is_problem) &&
+         std::ranges::all_of(object.names,
+                             [&](const std::string& name) { return is_problem(name) || is_among(name, others); });
 }
 
 }  // namespace
@@ -69,7 +113,10 @@ Status check_is_one_row(BytesView object, bool is_only_object, std::span<const s
   TRY(const JsonValue json, parse_record(object));
   for (size_t i = 0; i < json.names.size(); ++i)
     TRY_STATUS(check_member(json.names[i], json.items[i], is_only_object, skipped));
-  return {};
+  if (is_only_object && is_error_answer(json))
+    return fail(Errc::invalid, "the file seems to be a server's error message, " + quoted_excerpt(object) +
+                                   "; download the data again" + kOneRowAdvice);
+  return check_is_not_keyed_by_time(json, is_only_object, skipped);
 }
 
 }  // namespace ringlet::cli

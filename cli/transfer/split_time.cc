@@ -104,6 +104,12 @@ Status SplitTime::join(CsvRecord& row) const {
     return fail(Errc::invalid, parts.size() > 2   ? "a part of the row's time is empty; add it to the file"
                                : parts[0].empty() ? "the row has a time of day, but no date; add it to the file"
                                                   : "the row has a date, but no time of day; add it to the file");
+  // A format such as %H%M would read 130 as 13:00.
+  if (const std::string& clock = parts.back(); (parts.size() == 2 || parts.size() == 4) && clock.size() > 1 &&
+                                               clock.size() % 2 == 1 &&
+                                               clock.find_first_not_of(kTimeDigits) == clock.npos)
+    return fail(Errc::invalid, "the time of day " + quoted_excerpt(clock) +
+                                   " lacks a leading zero; write times such as 8:30 as 0830 or 08:30");
   row.fields[places_.back()] =
       parts.size() == 2 ? std::string(without_midnight(parts[0])) + ' ' + as_clock(parts[1]) : time_of_parts(parts);
   return {};

@@ -122,7 +122,25 @@ Result<KeyParts> named_key(const Columns& columns, const ProposalWishes& wishes)
   return key;
 }
 
-Result<KeyParts> sampled_key(const Columns& columns, const ProposalWishes& wishes) {
+// A final row of totals has no time. Fails for that, if most rows have one.
+Status check_times_are_complete(const Survey& survey) {
+  for (const SurveyedColumn& column : survey.columns) {
+    const auto is_empty = [](const auto& value) { return !value; };
+    const auto empty = static_cast<size_t>(std::ranges::count_if(column.values, is_empty));
+    if (column.type != TypeKind::timestamp || empty == 0 || 2 * empty > column.values.size()) continue;
+    const auto row = static_cast<size_t>(std::ranges::find_if(column.values, is_empty) - column.values.begin());
+    return fail(Errc::invalid,
+                "line " + std::to_string(survey.lines[row]) + " has no time in column " + column.name +
+                    (row == 0 ? "; skip a row of units with --skip-rows, or add the time"
+                              : "; remove that line if it is a total, or add the time") +
+                    "; or, to leave out such rows, name the primary key with --key and add --max-errors " +
+                    std::to_string(empty));
+  }
+  return {};
+}
+
+Result<KeyParts> sampled_key(const Survey& survey, const ProposalWishes& wishes) {
+  const Columns& columns = survey.columns;
   const SurveyedColumn& first = columns.front();
   const bool is_entity =
       first.name == "id" && first.type != TypeKind::bigint && first.is_complete() && is_unique(columns, 0);
@@ -136,6 +154,7 @@ Result<KeyParts> sampled_key(const Columns& columns, const ProposalWishes& wishe
     key.push_back({i});
     if (count_replaced(columns, key) == 0) return key;
   }
+  TRY_STATUS(check_times_are_complete(survey));
   return fail(Errc::invalid,
               "its first columns do not identify a row; name the primary key with --key NAME,..., or skip a title or a "
               "row of units with --skip-lines or --skip-rows");
@@ -167,20 +186,53 @@ Result<KeyParts> annotated_key(const Columns& columns) {
   return key;
 }
 
+// The fields of a year, a month and so on, as far as the file has them. A short name such as `min` or `h` may be a reading, so its
+// values must be in range, and a part of the time of day must follow the date.
+std::vector<std::string> time_parts_of(const Columns& columns) {
+  struct Part {
+    std::string_view name, short_names, highest;
+  };
+  constexpr Part kParts[] = {{"year", " yyyy yy #yy yr #yr y jahr ", "2200"},
+                             {"month", " mm mo mon mth m monat ", "12"},
+                             {"day", " dd dy da d tag ", "31"},
+                             {"hour", " hh hr h hhmm time stunde ", "2400"},
+                             {"minute", " mm mi min mn ", "59"},
+                             {"second", " ss sec ", "60"}};
+  constexpr size_t kHour = 3;
+  std::vector<std::string> names;
+  size_t previous = 0;
+  for (const Part& part : kParts) {
+    const auto is_part = [&](const SurveyedColumn& column) {
+      if (column.is_chosen || is_among(column.name, names) || column.all([](std::string_view) { return false; }))
+        return false;
+      const auto is_digits = [](std::string_view text) { return text.find_first_not_of("0123456789") == text.npos; };
+      if (column.name == part.name && column.all(is_digits)) return true;
+      const auto at = static_cast<size_t>(&column - columns.data());
+      const bool is_placed = names.size() < kHour || at == previous + 1 || at == previous + kHour;
+      if (!is_placed || (column.name != part.name && !part.short_names.contains(' ' + column.name + ' ')) ||
+          (column.name == "min" && index_of(columns, "max")))
+        return false;
+      return column.all([&](std::string_view text) {
+        if (names.size() == kHour) return is_hour_text(text) || is_clock_text(text);
+        return is_digits(text) && (!names.empty() || text.size() % 2 == 0) &&
+               std::pair(text.size(), text) <= std::pair(part.highest.size(), part.highest);
+      });
+    };
+    const auto found = std::ranges::find_if(columns, is_part);
+    if (found == columns.end()) break;
+    names.push_back(found->name);
+    previous = static_cast<size_t>(found - columns.begin());
+  }
+  return names;
+}
+
 // The fields of a date and of its time of day, or none. Apart, each time of day would be a series, or a day's rows would replace each other.
 std::vector<std::string> split_time_of(const Columns& columns, const FileOptions& options) {
   const auto holds = [](const SurveyedColumn& column, bool (*form)(std::string_view)) {
     return !column.is_chosen && column.all(form) && !column.all([](std::string_view) { return false; });
   };
   const auto is_time = [&](const SurveyedColumn& column) { return column.type == TypeKind::timestamp; };
-  std::vector<std::string> parts;
-  for (const char* name : {"year", "month", "day", "hour", "minute", "second"}) {
-    const auto part = index_of(columns, name);
-    if (!part ||
-        !holds(columns[*part], [](std::string_view text) { return text.find_first_not_of("0123456789") == text.npos; }))
-      break;
-    parts.emplace_back(name);
-  }
+  const std::vector<std::string> parts = time_parts_of(columns);
   if (options.joined_time.empty() && parts.size() > 2 && std::ranges::none_of(columns, is_time)) return parts;
   const auto date = std::ranges::find_if(columns, [&](const SurveyedColumn& column) {
     if (column.type == TypeKind::bigint)
@@ -200,6 +252,17 @@ std::vector<std::string> split_time_of(const Columns& columns, const FileOptions
     if ((holds(*clock, is_clock_text) && (names_hour || is_beside || is_label)) ||
         (holds(*clock, is_hour_text) && (names_hour && (is_beside || clock->name != "time"))))
       return {date->name, clock->name};
+    // A number such as 830 may as well be a duration, unless rows would replace each other without it.
+    const auto is_short = [](std::string_view text) {
+      return text.size() <= 4 && text.find_first_not_of("0123456789") == text.npos;
+    };
+    if (!names_hour || !is_beside || !holds(*clock, is_short)) continue;
+    KeyParts key{{static_cast<size_t>(date - columns.begin())}};
+    for (size_t i = 0; i < columns.size(); ++i)
+      if (&columns[i] != &*clock && can_name_series(columns[i])) key.push_back({i});
+    const size_t replaced = count_replaced(columns, key);
+    key.push_back({static_cast<size_t>(clock - columns.begin())});
+    if (count_replaced(columns, key) < replaced) return {date->name, clock->name};
   }
   return {};
 }
@@ -259,9 +322,15 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
                !is_whole_reading(survey.columns, i, key)) {
       odd = column.first_code;
     }
+    if (!odd && wishes.key.empty() && !time_of(survey.columns, key))
+      if (const std::string why = why_no_time(column, survey); !why.empty())
+        notes.push_back("column " + column.name + " is text, because " + why);
     if (!odd) continue;
     column.type = TypeKind::text;
-    notes.push_back(note_on_text(column.name, *odd) + flag_for_number(odd->text, input.options));
+    std::string advice = flag_for_number(odd->text, input.options);
+    if (advice.empty() && wishes.key.empty() && odd->text.find_first_of("0123456789") == std::string::npos)
+      advice = "; if it stands for a missing value, try --null " + quoted_excerpt(odd->text) + " with a new table";
+    notes.push_back(note_on_text(column.name, *odd) + advice);
   }
   return {};
 }
@@ -456,7 +525,7 @@ Result<KeyParts> draft(Survey& survey, const FileOptions& options, const Proposa
     for (const SurveyedColumn& column : columns)
       if (!column.is_chosen) TRY_STATUS(check_is_no_time(column, survey, options));
   find_key_uses(columns, options);
-  Result<KeyParts> key = sampled_key(columns, wishes);
+  Result<KeyParts> key = sampled_key(survey, wishes);
   if (const std::string note = note_on_fine_time(columns, options); !key && !note.empty())
     return fail(Errc::invalid, note);
   return key;

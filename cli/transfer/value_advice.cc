@@ -143,6 +143,10 @@ std::string advice_for(const ForeignForms& forms, const Type& type, const std::s
   if (may_mean_null(word)) return "; if it stands for a missing value, add --null '" + text + "'";
   if (type.kind == TypeKind::timestamp || type.kind == TypeKind::date)
     return forms.dates.empty() ? date_advice(type, word) : "";
+  // Without "add", because such a word may be a state, for which a table has a column of text.
+  if (is_number(type.kind) && !word.empty() && word.find_first_of(kDigits) == word.npos)
+    return "; the field must hold a number of type " + to_cql(type) +
+           "; if it stands for a missing value, try --null " + quoted_excerpt(text);
   if (is_number(type.kind)) return forms.decimal_comma || forms.thousands != '\0' ? "" : number_advice(type, word);
   if (type.kind == TypeKind::boolean && forms.yes.empty())
     return "; name the file's words for true and false, as in --booleans 'on,off'";

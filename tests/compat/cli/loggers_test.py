@@ -242,3 +242,118 @@ def a_channel_that_starts_late_keeps_its_values() -> None:
     done(cql('CREATE TABLE cli_late.n (sensor text, time timestamp, temp bigint, "temp::float" double, PRIMARY KEY (sensor, time))'))
     done(load("cli_late.n", "sensor,time,temp\nw1,2026-02-05,1\nw1,2026-02-06,2.5\n"))
     assert rows("SELECT temp FROM cli_late.n") == [{"temp": 1}, {"temp": None}] and reported("cli_late.n", "sum") == "3.5"
+
+
+def misread(content: str, *words: str, flags: tuple[str, ...] = ()) -> None:
+    done(cql("DROP KEYSPACE IF EXISTS cli_misread"))
+    refused(load("cli_misread.t", content, *flags), *words)
+    refused(cql("USE cli_misread"), "does not exist")
+
+
+@test
+def points_that_match_nothing_create_nothing() -> None:
+    """--points must name an array of some object, and the error names the arrays that exist."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_arrays"))
+    feeds = [{"time": f"2026-01-0{day}", "t": day} for day in (5, 6)]
+    text = json.dumps({"id": "s", "feeds": feeds, "data": {"old": feeds}})
+    for wrong in ("feed", "data.old", "old", "id"):
+        misread(text, "add --points 'feeds' or --points 'data_old'", flags=("--points", wrong))
+    misread(text, "no such array", flags=("--points", "feed", "--key", "id"))
+    plain = '{"id":"s","time":"2026-01-04","t":4}\n'
+    misread(plain, "no array", "leave out --points", flags=("--points", "feeds"))
+    assert "3 rows" in done(load("cli_arrays.t", plain + json.dumps({"id": "s", "feeds": feeds}), "--points", "feeds")).out
+
+
+@test
+def json_keyed_by_time_creates_nothing() -> None:
+    """Times as the names of members do not become columns at any depth, unless the user names the key."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_keyed"))
+    for times in (("2026-01-05 00:00", "2026-01-05 00:01"), ("05.01.2026",), ("2026-01", "2026-02"), ("1767571200", "1767571260"), ("08:00", "09:00")):
+        readings = {time: {"t": 1} for time in times}
+        for document in (readings, {"id": "s", "result": readings}, {"id": "s", "result": [readings]}):
+            misread(json.dumps(document), "times such as '", "names of members", "--key")
+    done(load("cli_keyed.meant", '{"id":"s","result":{"2026-01-05":1}}', "--key", "id"))
+    done(load("cli_keyed.serial", '{"id":"s","1234567890":1,"1.2.30":2}'))
+
+
+@test
+def short_names_of_a_split_time_are_recognized() -> None:
+    """A time in fields such as YY, MM and DD gets the flag that joins them, and readings with such names do not."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_short"))
+    text = "id,YY,MM,DD,hh,v\na,2026,01,05,08,1\na,2026,01,05,09,2\n"
+    misread(text, "add --join-time 'yy,mm,dd,hh'")
+    misread(text.replace("2026", "26"), "add --join-time 'yy,mm,dd,hh'", "%y-%m-%d %H:%M")
+    misread("id,DY,MO,YR,time,v\na,5,1,2026,8:30,1\n", "add --join-time 'yr,mo,dy")
+    misread("id,year,mo,dy,hr,min,v\na,2026,1,5,8,30,1\n", "add --join-time 'year,mo,dy,hr,min'")
+    misread("id,year,month,day,hour,min,max\na,2026,1,5,8,3,9\n", "add --join-time 'year,month,day,hour'")
+    assert "dated 2026-01-05 08:00:00 to 2026-01-05 09:00:00" in done(load("cli_short.t", text, "--join-time", "yy,mm,dd,hh")).out
+    done(load("cli_short.apart", text, "--key", "id,yy,mm,dd,hh"))
+    done(load("cli_short.sizes", "id,y,m,d\na,10,250,3\n"))
+
+
+@test
+def a_time_does_not_become_text_in_silence() -> None:
+    """A time column without a usable time creates nothing, unless the user names the key or the type."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_timeless"))
+    for number, (value, advice) in enumerate((("08:00", "no date"), ("Jan-26", "--date-format"), ("########", "widen it"))):
+        for name in ("time", "Date (UTC)"):
+            misread(f"id,{name},v\na,{value},1\n", f"line 2 has '{value}'", advice, "--key")
+        done(load(f"cli_timeless.key{number}", f"id,time,v\na,{value},1\n", "--key", "id,time"))
+        done(load(f"cli_timeless.type{number}", f"id,time,v\na,{value},1\n", "--type", "time=text"))
+    assert "opening_time is text, because line 2" in done(load("cli_timeless.shops", "shop,opening_time\na,08:00\n")).err
+    assert "is text" not in done(load("cli_timeless.zones", "shop,time_zone\na,UTC+1\n")).err
+
+
+@test
+def an_error_page_creates_nothing() -> None:
+    """A server's message in plain text or JSON is not taken for data, but a list with one column is."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_page"))
+    denied = "Access denied\nPlease log in\n"
+    for page in (denied, "404 Not Found\nnginx\n", "Error\nInvalid API key\n", "Your session has ended.\nGoodbye\n"):
+        misread(page, "seems to be a message", "--columns NAME --skip-header")
+    misread('{"status":403,"message":"Access denied"}', "error message", "--key")
+    done(load("cli_page.meant", denied, "--columns", "line", "--skip-header"))
+    done(load("cli_page.names", "Full name\nAda Lovelace\nAlan Turing\n"))
+    done(load("cli_page.codes", "Error code\nE1\nE2\n"))
+
+
+@test
+def unpadded_times_are_never_stored() -> None:
+    """No row is stored from a file in which 10 may mean 00:10, whatever --max-errors allows."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_unpadded"))
+    flags = ("--join-time", "date,time", "--max-errors", "5")
+
+    def day(*times: object) -> str:
+        return "id,date,time,v\n" + "".join(f"a,2026-01-05,{time},1\n" for time in times)
+
+    assert "2 rows" in done(load("cli_unpadded.t", day(0, 10, 99), *flags)).out
+    assert "dated 2026-01-05 00:10:00 to 2026-01-05 10:00:00" in done(load("cli_unpadded.t", day("0010", 1000), *flags)).out
+    done(cql("TRUNCATE cli_unpadded.t"))
+    objects = "".join(json.dumps({"id": "a", "date": "2026-01-05", "time": time}) + "\n" for time in (10, 100))
+    for text in (day(0, 10, 20, 100), day(0, 15, 30), day(2350, 0, 10), day(1000, 10000), objects):
+        misread(text, "leading zeros", "--key", flags=flags)
+        refused(load("cli_unpadded.t", text, *flags), "leading zeros")
+        refused(ringlet("import", "cli_unpadded.t", "-", *CQL, *flags, stdin=text), "leading zeros")
+    misread(day(0, 10, 100), "split into several fields", "leading zeros")
+    done(load("cli_unpadded.durations", day(830)))
+    refused(load("cli_unpadded.t", day("00:00", 10, 100), *flags), "leading zeros")
+    refused(load("cli_unpadded.t", day(10, 100), *flags, "--columns", "id,date,time,v"), "leading zeros")
+    refused(load("cli_unpadded.t", day(130), *flags[:2], "--date-format", "%Y-%m-%d %H%M"), "line 2", "leading zero")
+    assert count("cli_unpadded.t") == 0
+    assert "2 rows" in done(ringlet("import", "cli_unpadded.piped", "-", "--create", *CQL, *flags, stdin=day(9, 10))).out
+
+
+@test
+def a_total_and_a_word_get_the_right_advice() -> None:
+    """A row without a time is named by its line, and a word among numbers gets --null."""
+    done(cql("DROP KEYSPACE IF EXISTS cli_total"))
+    text = "id,time,v\n" + "".join(f"a,2026-01-05 08:{minute:02},1.5\n" for minute in range(20))
+    misread(text + "Total,,4\n", "line 22 has no time", "total", "--key and add --max-errors 1")
+    assert "20 rows" in done(load("cli_total.t", text + "Total,,4\n", "--key", "id,time", "--max-errors", "1")).out
+    gap = text + "a,2026-01-05 09:00,unavailable\n"
+    misread(gap, "--null 'unavailable'")
+    few = "id,time,v\na,2026-01-05,1.5\na,2026-01-06,unavailable\n"
+    assert "--null 'unavailable'" in done(load("cli_total.few", few)).err
+    for flags in ((), ("--thousands", ",")):
+        refused(load("cli_total.t", gap, *flags), "line 22", "--null 'unavailable'")
+    assert "21 rows" in done(load("cli_total.t", gap, "--null", "unavailable")).out
