@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "cli/client/text_table.h"
+#include "cli/command.h"
 #include "cli/commands/answer.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"

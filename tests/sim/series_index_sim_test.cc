@@ -128,10 +128,10 @@ Task<void> play_tag_queries(FleetOfSeries& fleet) {
     }
     const size_t machine = fleet.any_machine();
     if (fleet.below(4) != 0) co_await fleet.flush(machine);
-    co_await fleet.pass(millis(fleet.below(3) * 20));  // the index may be behind, or being written
+    co_await fleet.pass(millis(int64_t{20} * fleet.below(3)));  // the index may be behind, or being written
     const int trouble = fleet.below(8);
     if (trouble == 0) co_await fleet.compact(machine);
-    if (trouble == 1) co_await fleet.restart(machine, static_cast<size_t>(1 + fleet.below(2)));
+    if (trouble == 1) co_await fleet.restart(machine, 1 + static_cast<size_t>(fleet.below(2)));
     if (trouble >= 6) co_await damage_series_index(fleet, machine);
     co_await check_tag_queries(fleet, devices, now);
   }
@@ -145,8 +145,8 @@ Task<void> play_tag_queries(FleetOfSeries& fleet) {
 }
 
 Task<void> check_aggregate(FleetOfSeries& fleet, int64_t end) {
-  const int64_t from = fleet.below(2) * fleet.below(static_cast<int>(end / 2));
-  const int64_t until = end - (fleet.below(2) * fleet.below(static_cast<int>(end / 2)));
+  const int64_t from = int64_t{fleet.below(2)} * fleet.below(static_cast<int>(end / 2));
+  const int64_t until = end - (int64_t{fleet.below(2)} * fleet.below(static_cast<int>(end / 2)));
   const int64_t every = fleet.below(2) == 0 ? 100'000 : 700 + fleet.below(3000);
   const int64_t limit = fleet.below(2) == 0 ? -1 : fleet.below(static_cast<int>((end / 5) + 200));
   const bool is_above = limit < 0 || fleet.below(2) == 0;
