@@ -94,6 +94,11 @@ std::string why_no_time(const SurveyedColumn& sample, const Survey& survey) {
     if (!first) first = row;
   }
   if (!first || 2 * timelike <= present) return {};
+  // Times in several notations have been understood. They stay text, as in earlier releases, and get the usual note.
+  if (sample.all([&](std::string_view value) {
+        return problem_of(sample.name, std::string(value), TypeKind::timestamp, {}).empty();
+      }))
+    return {};
   const std::string_view text = without_blanks(*sample.values[*first]);
   return "line " + std::to_string(survey.lines[*first]) + " has " + quoted_excerpt(text) +
          (text.starts_with("##") ? ", which a spreadsheet shows in a narrow column; widen it and save the file again"

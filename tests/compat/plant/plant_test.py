@@ -410,7 +410,8 @@ def corrections_beside_a_sibling():
                                        ('DELETE "v::float" FROM p.m', True, 3), ('DELETE v, "v::float" FROM p.m', False, 2.5)):
             assert ("the same field" in done(box.cql(statement + row)).err) == warns, statement
             assert box.influx("SELECT last(v) FROM m")[0]["values"][0][1] == last, statement
-        assert "v::float hides" in done(ringlet("import", "p.m", "-", *box.cql_flags(), stdin=f"series,time,v\n-,{iso(2)},2\n")).err
+        done(ringlet("import", "p.m", "-", *box.cql_flags(), stdin=f"series,time,v\n-,{iso(2)},2\n"))
+        assert box.influx("SELECT last(v) FROM m")[0]["values"][0][1] == 2  # an import corrects both columns
 
 
 @test
