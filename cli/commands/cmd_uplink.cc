@@ -55,6 +55,8 @@ Result<Json> settings_json(const RuleFlags& flags) {
   if (!flags.text("--format").empty()) body["format"] = flags.text("--format");
   if (const std::string& to = flags.text("--to"); to.contains("://")) {
     body["url"] = to;
+  } else if (to.contains('@')) {  // before the list is split, because a password may have a comma
+    return invalid("a host name cannot contain a login: use --to-user and --to-password-file");
   } else {
     for (const std::string& address : split_list(to)) {
       TRY(const HostPort at, parse_host_port(address));
@@ -111,7 +113,8 @@ bool operator_agrees(const UplinkWork& work, const std::string& question) {
   return std::fgets(line.data(), line.size(), stdin) != nullptr && (line[0] == 'y' || line[0] == 'Y');
 }
 
-// The node contacts a new target at once, so a person is asked before a typing mistake gets the stored password.
+// The node contacts a new target at once, so a person is asked before a typing mistake gets the stored password. With --json nobody
+// is asked, because a script may have inherited the terminal.
 Status confirm_new_nodes(const UplinkWork& work, const Json& body) {
   if (work.action != "set" || !body.contains("to") || body.contains("password") || !has_operator(work)) return {};
   TRY(const std::string text, ask_admin(work.admin.address, "GET", "/api/v1/uplinks"));
@@ -135,6 +138,9 @@ Result<std::string> set_up(const UplinkWork& work) {
   if (work.action != "add") body[work.action == "set" ? "change" : "check"] = true;
   const bool is_decided = body.contains("create_tables");
   TRY(Json response, post_for_json(work, std::move(body)));
+  if (work.admin.json)
+    for (const Json& note : response.value("notes", Json::array()))
+      if (note.is_string()) std::fprintf(stderr, "warning: %s\n", printable(note.get<std::string>()).c_str());
   const std::string missing = tables_where(response, "result", "missing", "to_table");
   if (!is_decided && !missing.empty() && operator_agrees(work, "The target has no table " + missing + ". Create it?")) {
     // A new uplink is then like one that was added with --create-table.

@@ -39,7 +39,7 @@ void print_sources(const Json& json) {
     note(text("error"));
     note(text("warning"));
     if (const Json own = source.value("filters", json.at("filters")); own != json.at("filters"))
-      note(own.empty() ? "no rule applies to it" : "subscribes only to " + filters_in_words(own));
+      note(own.empty() ? "no rule applies to it" : "its rules cover only " + filters_in_words(own));
     if (count("repeats") > 0) note("skipped " + counted(count("repeats"), "retained message") + " as already stored");
     if (count("ignored") > 0) note("ignored " + counted(count("ignored"), "message") + " that no rule matches");
   }

@@ -66,6 +66,17 @@ std::unexpected<Error> refusal(const std::string& problem) {
               problem + (problem.contains("add --") || problem.contains("--null") ? "" : kCorrectAdvice) + kTextAdvice);
 }
 
+// For a column of times with a few other values. --key is no remedy, because it would make all times text.
+std::string advice_on_odd_times(const std::string& name, uint64_t count) {
+  return "; remove that line if it is a total, or correct it; or, to leave out such rows, add --type " +
+         shell_word(name + "=timestamp") + " --max-errors " + std::to_string(count);
+}
+
+// The other times have been read, so the advice on date formats is left out.
+std::unexpected<Error> refusal_of_odd_times(const std::string& problem, const std::string& name, uint64_t count) {
+  return fail(Errc::invalid, problem.substr(0, problem.find("; write dates as")) + advice_on_odd_times(name, count));
+}
+
 // Such as `time` or `date_(utc)`, but not `opening_time` or `time_zone`.
 bool names_only_time(std::string name) {
   name.resize(std::min(name.find_first_of("([,"), name.size()));
@@ -113,6 +124,11 @@ bool names_identifier(const std::string& name) {
   return has_word(name, {"id"}) || name == "sensor" || name == "device" || name == "channel" || name == "station";
 }
 
+// Spreadsheets count days from 1900, and these are the years from 1982 to 2091.
+bool is_day_count(std::string_view text) {
+  return std::min(text.find_first_of(".,"), text.size()) == 5 && text[0] >= '3' && text[0] <= '6';
+}
+
 bool has_digits(const SurveyedColumn& sample, size_t count) {
   return sample.all([count](std::string_view text) { return text.size() == count && is_digits(text); });
 }
@@ -144,23 +160,19 @@ Status check_notation(const SurveyedColumn& sample, const FileOptions& options) 
   if (2 * static_cast<size_t>(std::ranges::count_if(sample.values, has_form)) <= sample.values.size()) return {};
   const TypeKind kind = is_date ? TypeKind::timestamp : TypeKind::double_;
   std::string first_misfit;
-  size_t fitting = 0;
+  size_t fitting = 0, misfits = 0;
   for (const auto& text : sample.values) {
     if (!text) continue;
     const std::string problem = problem_of(sample.name, *text, kind, options);
     if (problem.contains("add --")) return refusal(problem);
     if (first_misfit.empty()) first_misfit = problem;
-    fitting += problem.empty() ? 1 : 0;
+    ++(problem.empty() ? fitting : misfits);
   }
   if (first_misfit.empty() || fitting <= sample.values.size() * 9 / 10) return {};
-  return refusal(first_misfit);
+  return is_date ? refusal_of_odd_times(first_misfit, sample.name, misfits) : refusal(first_misfit);
 }
 
 Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, const FileOptions& options) {
-  // Spreadsheets count days from 1900, and these are the years from 1982 to 2091.
-  const auto is_day_count = [](std::string_view text) {
-    return std::min(text.find_first_of(".,"), text.size()) == 5 && text[0] >= '3' && text[0] <= '6';
-  };
   if (is_number(sample.type) && sample.all(is_day_count) &&
       (has_word(sample.name, {"date", "datetime", "timestamp"}) ||
        (sample.name == "time" && sample.type == TypeKind::double_)))
@@ -186,8 +198,7 @@ Status check_is_no_time(const SurveyedColumn& sample, const Survey& survey, cons
   return fail(Errc::invalid, "column " + sample.name + " holds times, but line " + std::to_string(survey.lines[*odd]) +
                                  " has " + quoted_excerpt(sample.values[*odd].value_or("")) +
                                  (*odd == 0 ? "; skip a title with --skip-lines, or a row of units with --skip-rows"
-                                            : "; correct or remove that line") +
-                                 kTextAdvice);
+                                            : advice_on_odd_times(sample.name, sample.values.size() - times)));
 }
 
 // Numbers with fractions are readings, unless the others are versions such as 1.2.3. The two words are Home Assistant's.
@@ -235,7 +246,9 @@ Status check_misfits(const SurveyedColumn& column, uint64_t rows, const FileOpti
   if (column.type != TypeKind::timestamp &&
       !(is_measured && (problem.contains("add --") || 10 * column.misfits < rows)))
     return {};
-  return refusal("line " + std::to_string(column.first_misfit.line) + ": " + problem);
+  const std::string located = "line " + std::to_string(column.first_misfit.line) + ": " + problem;
+  if (column.type != TypeKind::timestamp || problem.contains("add --")) return refusal(located);
+  return refusal_of_odd_times(located, column.name, column.misfits);
 }
 
 }  // namespace ringlet::cli

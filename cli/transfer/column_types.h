@@ -10,6 +10,7 @@ namespace ringlet::cli {
 
 bool names_time(const std::string& name);
 bool names_identifier(const std::string& name);
+bool is_day_count(std::string_view text);  // as a spreadsheet writes a date that is formatted as a number
 bool has_digits(const SurveyedColumn& sample, size_t count);  // every sampled value is a number of that length
 
 // These read only the sample. Their errors name a value that makes numbers or dates text.

@@ -6,6 +6,7 @@
 #include "cli/transfer/local_times.h"
 #include "cli/transfer/repeat_counter.h"
 #include "cli/transfer/unpadded_times.h"
+#include "cli/transfer/value_advice.h"
 #include "core/base/checksum.h"
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
@@ -315,7 +316,10 @@ Result<Survey> read_sample(const SurveyInput& input) {
   if (!survey.lines.empty()) return survey;
   if (rows.rejected() > 0) return fail(Errc::invalid, "no row can be read; " + rows.first_problem());
   if (!input.is_all) return fail(Errc::invalid, "no row ends in the first part of the input; import it from a file");
-  if (!survey.is_annotated && rows.source().columns().empty())
+  if (!input.options.points.empty())
+    return fail(Errc::invalid, "the file has no rows, because the array " + quoted_excerpt(input.options.points) +
+                                   " is empty; create the table from a file that has some");
+  if (!survey.is_annotated && !rows.source().is_json() && rows.source().columns().empty())
     return fail(Errc::invalid, "no field of the file has a name; name the fields with --columns NAME,...");
   return fail(Errc::invalid, "the file has no rows");
 }
@@ -362,6 +366,52 @@ Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Surv
     repeats.push_back(count);
   }
   return repeats;
+}
+
+Result<uint64_t> count_copies(const SurveyInput& input, const Survey& survey, const KeyParts& key) {
+  TRY(Rows rows, Rows::open(input));
+  RepeatCounter copies;
+  while (true) {
+    TRY(const bool has_row, rows.next());
+    if (!has_row) return copies.finish();
+    const std::optional<uint64_t> of_key = hash_of_key(key, rows, survey, input.options);
+    if (!of_key) continue;
+    uint64_t hash = *of_key;
+    for (size_t i = 0; i < survey.columns.size(); ++i)
+      if (const SurveyedColumn& column = survey.columns[i]; !column.declared || !describes_query(column.name))
+        hash = hash_with(hash + 1, {i}, rows, survey, input.options).value_or(hash + 1);
+    copies.add(hash);
+  }
+}
+
+Result<std::vector<std::string>> words_among_numbers(const SurveyInput& input, const Survey& survey) {
+  constexpr size_t kWordsMax = 8, kWordBytesMax = 40;
+  const auto is_word = [](const std::string& text) {
+    return text.size() <= kWordBytesMax &&
+           (text.starts_with('#') || text.find_first_of("0123456789") == std::string::npos);
+  };
+  std::vector<size_t> numeric;
+  for (size_t i = 0; i < survey.columns.size(); ++i) {
+    const SurveyedColumn& column = survey.columns[i];
+    if (column.is_chosen || column.type == TypeKind::timestamp || names_identifier(column.name)) continue;
+    size_t numbers = 0, others = 0;
+    for (const auto& text : column.values)
+      if (text && !may_mean_null(without_blanks(*text)))
+        ++(fits(*text, TypeKind::double_, input.options) ? numbers : others);
+    if (numbers > 0 && numbers >= others) numeric.push_back(i);
+  }
+  TRY(Rows rows, Rows::open(input));
+  std::vector<std::string> words;
+  while (true) {
+    TRY(const bool has_row, rows.next());
+    if (!has_row) return words;
+    for (const size_t i : numeric)
+      if (const std::optional<std::string>& text = rows.field(i);
+          text && is_word(*text) && !without_blanks(*text).empty() && !input.options.is_null(*text) &&
+          !fits(*text, TypeKind::double_, input.options) && std::ranges::count(words, *text) == 0 &&
+          words.size() < kWordsMax)
+        words.push_back(*text);
+  }
 }
 
 }  // namespace ringlet::cli

@@ -83,4 +83,10 @@ Result<uint64_t> check_rows(const SurveyInput& input, Survey& survey, const KeyP
 Result<std::vector<uint64_t>> count_repeats(const SurveyInput& input, const Survey& survey, const KeyParts& key,
                                             const KeyParts& more);
 
+// How many rows equal an earlier one in `key` and in all other columns.
+Result<uint64_t> count_copies(const SurveyInput& input, const Survey& survey, const KeyParts& key);
+
+// The first few different words, such as n/a or ---, that all rows have in the columns whose sample is mostly numbers.
+Result<std::vector<std::string>> words_among_numbers(const SurveyInput& input, const Survey& survey);
+
 }  // namespace ringlet::cli

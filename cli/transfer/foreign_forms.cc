@@ -143,6 +143,12 @@ Result<FormattedTime> date_of(const std::string& formats, const std::string& tex
     zone_problem = utc.error();
   }
   if (zone_problem) return fail(*zone_problem);
+  // Weather services number the hours from 1 to 24, which strptime() does not read.
+  if (constexpr std::string_view kEndOfDay = " 24:00"; text.ends_with(kEndOfDay) && !formats.contains("%I")) {
+    constexpr int64_t kDayMs = 86'400'000;
+    if (const auto start = date_of(formats, text.substr(0, text.size() - kEndOfDay.size()) + " 00:00", with_time))
+      return FormattedTime{start->ms + kDayMs, start->is_local};
+  }
   if (any)
     return fail(Errc::invalid,
                 "'" + text + "' is not a valid date: the day does not exist, or the year is implausible");

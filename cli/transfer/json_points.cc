@@ -2,6 +2,7 @@
 #include "cli/transfer/json_points.h"
 
 #include <algorithm>
+#include <array>
 
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/dataset/json_records.h"
@@ -69,16 +70,49 @@ Status check_is_not_keyed_by_time(const JsonValue& value, bool is_only_object, s
   return {};
 }
 
-// Such as {"status": 403, "message": "Access denied"}.
+std::string text_of_member(const JsonValue& object, const std::string& name) {
+  for (size_t i = 0; i < object.names.size(); ++i)
+    if (is_among(object.names[i], {&name, 1})) return object.items[i].text;
+  return {};
+}
+
+bool has_error_status(const JsonValue& object) {
+  return std::ranges::any_of(std::array{"status", "statuscode", "status_code", "code"}, [&object](const char* name) {
+    const std::string text = text_of_member(object, name);
+    return text.size() == 3 && (text[0] == '4' || text[0] == '5') && is_row_number(text);
+  });
+}
+
+// RFC 9457 allows any further members.
+bool is_problem_details(const JsonValue& object) {
+  const auto has = [&object](const char* name) { return !text_of_member(object, name).empty(); };
+  const std::string type = text_of_member(object, "type");
+  const bool has_uri =
+      type == "about:blank" || type.starts_with("urn:") || type.starts_with('/') || type.contains("://");
+  const bool is_explained = has("detail") || has("instance");
+  if (!has("status")) return has_uri && has("title") && is_explained;
+  return has_error_status(object) && (has("title") ? has_uri || is_explained : has_uri && is_explained);
+}
+
+// Such as {"status": 403, "message": "Access denied"} or {"Note": "Too many calls"}. Any other member may be a reading.
 bool is_error_answer(const JsonValue& object) {
-  const auto is_problem = [](const std::string& name) {
-    const std::string word = column_name_of(name);
-    return word.starts_with("error") || word == "message" || word == "detail" || word == "reason";
-  };
+  const std::string notices[] = {"note", "notice", "information", "info", "warning", "msg", "description", "title"};
   const std::string others[] = {"status", "statuscode", "status_code", "code", "cod", "success", "ok", "title", "type"};
-  return std::ranges::any_of(object.names, is_problem) &&
-         std::ranges::all_of(object.names,
-                             [&](const std::string& name) { return is_problem(name) || is_among(name, others); });
+  const std::string context[] = {"timestamp", "path",  "method",           "url",        "instance",
+                                 "exception", "trace", "requestid",        "request_id", "traceid",
+                                 "trace_id",  "name",  "documentation_url"};
+  const bool has_status = has_error_status(object);
+  bool has_problem = false;
+  for (size_t i = 0; i < object.names.size(); ++i) {
+    const std::string word = column_name_of(object.names[i]);
+    const bool is_sentence = std::ranges::count(object.items[i].text, ' ') > 1;
+    if (word.starts_with("error") || word == "message" || word == "detail" || word == "reason" ||
+        (is_among(word, notices) && (has_status || (is_sentence && word != "title"))))
+      has_problem = true;
+    else if (!is_among(word, others) && !(has_status && is_among(word, context)))
+      return false;
+  }
+  return has_problem;
 }
 
 }  // namespace
@@ -111,9 +145,10 @@ Status PointRows::next(Bytes& text) {
 
 Status check_is_one_row(BytesView object, bool is_only_object, std::span<const std::string> skipped) {
   TRY(const JsonValue json, parse_record(object));
-  for (size_t i = 0; i < json.names.size(); ++i)
+  const bool is_problem = is_only_object && is_problem_details(json);
+  for (size_t i = 0; i < json.names.size() && !is_problem; ++i)
     TRY_STATUS(check_member(json.names[i], json.items[i], is_only_object, skipped));
-  if (is_only_object && is_error_answer(json))
+  if (is_problem || (is_only_object && is_error_answer(json)))
     return fail(Errc::invalid, "the file seems to be a server's error message, " + quoted_excerpt(object) +
                                    "; download the data again" + kOneRowAdvice);
   return check_is_not_keyed_by_time(json, is_only_object, skipped);

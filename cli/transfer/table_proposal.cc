@@ -4,9 +4,13 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
+#include <utility>
 
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/local_times.h"
+#include "cli/transfer/time_advice.h"
+#include "cli/transfer/units.h"
 #include "cli/transfer/value_advice.h"
 #include "core/base/limits.h"
 #include "core/base/numbers.h"
@@ -32,6 +36,10 @@ bool is_in(const KeyParts& key, KeyPart part) { return std::ranges::find(key, pa
 std::optional<size_t> time_of(const Columns& columns, const KeyParts& key) {
   if (key.empty() || columns[key.back().column].type != TypeKind::timestamp) return std::nullopt;
   return key.back().column;
+}
+
+bool has_timestamp(const Columns& columns) {
+  return std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) > 0;
 }
 
 size_t count_replaced(const Columns& columns, const KeyParts& key) {
@@ -83,6 +91,42 @@ void find_key_uses(Columns& columns, const FileOptions& options) {
       column.key_use = has_measurement ? KeyUse::if_needed : KeyUse::never;
     if (column.name == "state" && index_of(columns, "entity_id")) column.key_use = KeyUse::never;
   }
+}
+
+// The sample's labels that have no unit, and the time.
+KeyParts plain_key(const Columns& columns, size_t time) {
+  KeyParts key;
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (can_name_series(columns[i]) && unit_of(columns[i]).empty() && !is_row_number(columns, i)) key.push_back({i});
+  key.push_back({time});
+  return key;
+}
+
+// A depth such as 10 cm may name a series. It then tells apart the rows of each time, or it stays the same in a series.
+bool is_reading_with_unit(const Columns& columns, size_t i, size_t time) {
+  const std::string unit = unit_of(columns[i]);
+  if (unit.empty()) return false;
+  bool has_other_reading = false;
+  for (size_t other = 0; other < columns.size(); ++other)
+    has_other_reading |= (is_number(columns[other].type) && !names_identifier(columns[other].name)) ||
+                         (other > i && !unit_of(columns[other]).empty());
+  const size_t rows = columns[i].values.size();
+  const auto count_with_it = [&](KeyParts key) {
+    key.push_back({i});
+    return rows - count_replaced(columns, key);
+  };
+  KeyParts key = plain_key(columns, time);
+  const size_t points = rows - count_replaced(columns, key), told_apart = count_with_it(key);
+  key.pop_back();
+  const size_t series = rows - count_replaced(columns, key), values = count_with_it(key);
+  const bool is_before_time = i < time;
+  // Labels fill much of the grid of their values and the times, and most readings differ.
+  if (told_apart > points && (has_other_reading || is_before_time) && values * points <= 4 * told_apart * series &&
+      4 * (told_apart - points) >= points)
+    return false;
+  const bool is_of_reading = unit.contains('%') || unit.contains("°");
+  if (values == series) return !is_before_time && (is_of_reading || !has_other_reading);
+  return !is_before_time || is_of_reading || !has_other_reading || 2 * values > rows;
 }
 
 // Labels before the first measurement name the series. A later one, such as a status, joins only if it tells rows apart.
@@ -139,22 +183,32 @@ Status check_times_are_complete(const Survey& survey) {
   return {};
 }
 
-Result<KeyParts> sampled_key(const Survey& survey, const ProposalWishes& wishes) {
-  const Columns& columns = survey.columns;
+void keep_readings_with_units_out(Columns& columns, size_t time) {
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (is_reading_with_unit(columns, i, time)) columns[i].key_use = KeyUse::never;
+}
+
+Result<KeyParts> sampled_key(Survey& survey, const FileOptions& options, const ProposalWishes& wishes) {
+  Columns& columns = survey.columns;
   const SurveyedColumn& first = columns.front();
   const bool is_entity =
       first.name == "id" && first.type != TypeKind::bigint && first.is_complete() && is_unique(columns, 0);
   const bool is_of_influx = index_of(columns, kInfluxTime).has_value();
   for (size_t i = 0; i < columns.size() && !is_entity; ++i)
     if (columns[i].type == TypeKind::timestamp && columns[i].is_complete() &&
-        !(is_of_influx && describes_query(columns[i].name)))
+        !(is_of_influx && describes_query(columns[i].name))) {
+      keep_readings_with_units_out(columns, i);
       return series_key(columns, i, !wishes.constants.empty());
+    }
   KeyParts key;
   for (size_t i = 0; i < columns.size() && columns[i].is_complete() && columns[i].type != TypeKind::double_; ++i) {
     key.push_back({i});
     if (count_replaced(columns, key) == 0) return key;
   }
   TRY_STATUS(check_times_are_complete(survey));
+  if (const std::string advice = has_timestamp(columns) ? "" : advice_on_missing_time(survey, options); !advice.empty())
+    return fail(Errc::invalid, "it has no time that can be read: " + advice +
+                                   "; or, for a table without a time, name the primary key with --key NAME,...");
   return fail(Errc::invalid,
               "its first columns do not identify a row; name the primary key with --key NAME,..., or skip a title or a "
               "row of units with --skip-lines or --skip-rows");
@@ -269,8 +323,7 @@ std::vector<std::string> split_time_of(const Columns& columns, const FileOptions
 
 // The CSV of /query has such a time. Empty if there is none, or if the table has a timestamp.
 std::string note_on_fine_time(const Columns& columns, const FileOptions& options) {
-  if (!options.forms.dates.empty() || std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) > 0)
-    return {};
+  if (!options.forms.dates.empty() || has_timestamp(columns)) return {};
   for (const SurveyedColumn& column : columns)
     if (column.type == TypeKind::bigint && !column.is_chosen && names_time(column.name) &&
         (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits)))
@@ -311,6 +364,11 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
     if (column.is_chosen) continue;
+    if (const std::string unit = unit_of(column); !unit.empty() && !(time_of(survey.columns, key) && is_in(key, {i}))) {
+      notes.push_back("column " + column.name + " is text, because its values have the unit " + quoted_excerpt(unit) +
+                      "; to chart or sum them, remove the unit from the file and import it into a new table");
+      continue;
+    }
     std::optional<OddValue> odd = odd_value_of(column, survey, input.options);
     if (column.type == TypeKind::text && column.first_value.line != 0 &&
         !flag_for_number(column.first_value.text, input.options).empty())
@@ -390,6 +448,94 @@ std::vector<std::string> key_names(const Columns& columns, const KeyParts& key,
   return names;
 }
 
+// Empty unless the key's time is a day, and the values of column `i` may be times of day.
+std::string flags_to_join_hours(const Columns& columns, const KeyParts& key, const FileOptions& options, size_t i) {
+  const auto time = time_of(columns, key);
+  // Something else must be the reading.
+  return time && key.size() + 1 < columns.size() ? flags_to_join(columns[*time], columns[i], options) : "";
+}
+
+// The column outside the key that tells the most rows of the sample apart. Fractions are readings, unless they are times of day.
+std::optional<size_t> most_telling_column(const Columns& columns, const KeyParts& key, const FileOptions& options) {
+  std::optional<size_t> best;
+  const size_t replaced = count_replaced(columns, key);
+  std::pair least(replaced, false);
+  for (size_t i = 0, tried = 0; i < columns.size() && tried < kCandidatesMax && replaced > 0; ++i) {
+    if (is_in(key, {i}) || !columns[i].is_complete() || columns[i].key_use == KeyUse::never) continue;
+    ++tried;
+    const bool is_clock = !flags_to_join_hours(columns, key, options, i).empty();
+    if (!is_clock && (columns[i].type == TypeKind::double_ || key.size() + 1 == columns.size())) continue;
+    KeyParts wider = key;
+    wider.push_back({i});
+    if (const std::pair left(count_replaced(columns, wider), !is_clock); left < least) {
+      least = left;
+      best = i;
+    }
+  }
+  return best;
+}
+
+// A few rows that replace others may be corrections, and get a note. More mean that the proposed key is wrong.
+Status check_no_rows_are_lost(const SurveyInput& input, const Survey& survey, const KeyParts& key,
+                              const ProposalWishes& wishes, uint64_t replaced) {
+  constexpr uint64_t kFewRows = 100, kRowsPerCorrection = 100;
+  if (replaced == 0 || !wishes.key.empty()) return {};
+  TRY(const uint64_t copies, count_copies(input, survey, key));
+  const uint64_t lost = replaced - std::min(copies, replaced);
+  if (lost == 0) return {};
+  const Columns& columns = survey.columns;
+  const auto telling = survey.is_annotated ? std::nullopt : most_telling_column(columns, key, input.options);
+  const std::string joining = telling ? flags_to_join_hours(columns, key, input.options, *telling) : "";
+  // Earlier releases kept these rows, by putting that reading into the key.
+  const bool has_unit = std::ranges::any_of(columns, [](const SurveyedColumn& column) {
+    return column.key_use == KeyUse::never && !unit_of(column).empty();
+  });
+  const bool is_few = lost == 1 || (lost <= kFewRows && lost * kRowsPerCorrection <= survey.rows);
+  if (is_few && joining.empty() && !has_unit) return {};
+  const auto flag_for = [&](const KeyParts& parts) {
+    std::string names;
+    for (const std::string& name : key_names(columns, parts, wishes.constants, wishes))
+      names += (names.empty() ? "" : ",") + name;
+    return "--key " + shell_word(names);
+  };
+  std::string advice = "name a key that tells the rows apart with --key NAME,...";
+  if (telling) {
+    KeyParts wider = key;
+    wider.insert(std::ranges::find(wider, KeyPart{key.back().column}), KeyPart{*telling});
+    advice = "if column " + columns[*telling].name +
+             (joining.empty() ? "" : " is the time of day, add " + joining + "; if it") + " names a series, add " +
+             flag_for(wider);
+  }
+  if (joining.empty() && time_of(columns, key) && !input.options.zone && 2 * lost <= survey.rows)
+    advice += "; if local times repeat an hour, add --time-zone";
+  return fail(Errc::invalid, grouped(lost) + " of " + counted(survey.rows, "row") +
+                                 " would be lost, because rows with different values have the same key; " + advice +
+                                 "; to keep only the last of such rows, add " + flag_for(key));
+}
+
+// Empty unless the table has no time, or the file seems to have a time of day that the table's time lacks.
+std::string note_on_time(const Survey& survey, const KeyParts& key, const FileOptions& options,
+                         const ProposalWishes& wishes) {
+  const Columns& columns = survey.columns;
+  if (const auto time = time_of(columns, key); time && wishes.key.empty()) {
+    const std::string advice = advice_on_time_of_day(columns, columns[*time], options);
+    return advice.empty() ? "" : "the table's times are whole days; " + advice + " with a new table";
+  }
+  const std::string none = "the table has no time";
+  const auto timestamp = std::ranges::find(columns, TypeKind::timestamp, &SurveyedColumn::type);
+  if (timestamp != columns.end())
+    return timestamp->is_complete() || !wishes.key.empty()
+               ? ""
+               : none + " in its key, so it cannot be charted: column " + timestamp->name + " is empty in some rows";
+  std::string advice = note_on_fine_time(columns, options);
+  if (advice.empty()) advice = advice_on_missing_time(survey, options);
+  if (advice.empty())
+    return none +
+           ", so it cannot be charted; if the file has one, name it with --type COLUMN=timestamp or --join-time, and a "
+           "new table";
+  return none + ", so it cannot be charted. For a new table: " + advice;
+}
+
 // A type cannot be changed, and a channel that is still empty most likely gets numbers. Its sibling takes any text that comes instead.
 void provide_for_empty_columns(const Columns& columns, const KeyParts& key, TableProposal& proposal) {
   std::string names;
@@ -462,6 +608,7 @@ Result<TableProposal> propose_for_annotated(const SurveyInput& input, Survey& su
   TableProposal proposal{.rows = survey.rows};
   TRY(proposal.replaced_rows,
       complete_key(input, survey, key, wishes.key.empty() ? key_candidates(survey, key) : KeyParts{}));
+  TRY_STATUS(check_no_rows_are_lost(input, survey, key, wishes, proposal.replaced_rows));
   TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
   return proposal;
 }
@@ -521,14 +668,62 @@ Result<KeyParts> draft(Survey& survey, const FileOptions& options, const Proposa
   if (!wishes.key.empty()) return named_key(columns, wishes);
   for (const SurveyedColumn& column : columns)
     if (!column.is_chosen) TRY_STATUS(check_notation(column, options));
-  if (std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) == 0)
+  if (!has_timestamp(columns))
     for (const SurveyedColumn& column : columns)
       if (!column.is_chosen) TRY_STATUS(check_is_no_time(column, survey, options));
   find_key_uses(columns, options);
-  Result<KeyParts> key = sampled_key(survey, wishes);
+  Result<KeyParts> key = sampled_key(survey, options, wishes);
   if (const std::string note = note_on_fine_time(columns, options); !key && !note.empty())
     return fail(Errc::invalid, note);
   return key;
+}
+
+Result<TableProposal> propose_for_rows(const SurveyInput& input, Survey& survey, const ProposalWishes& wishes) {
+  TableProposal proposal;
+  TRY_STATUS(choose_types(survey.columns, input.options, wishes));
+  if (wishes.key.empty() && !survey.first_object.empty()) {
+    const bool is_only = survey.lines.size() == 1 && input.options.points.empty();
+    TRY_STATUS(check_is_one_row(survey.first_object, is_only, input.options.columns_left));
+  }
+  if (const auto split = split_time_of(survey.columns, input.options); wishes.key.empty() && !split.empty())
+    return propose_joined(input, wishes, survey.columns, split);
+  TRY(KeyParts key, draft(survey, input.options, wishes));
+  const auto key_types = [&] {
+    std::vector<TypeKind> types;
+    for (const KeyPart part : key) types.push_back(survey.columns[part.column].type);
+    return types;
+  };
+  const std::vector<TypeKind> sampled_types = key_types();
+  TRY(proposal.replaced_rows, check_rows(input, survey, key));
+  proposal.rows = survey.rows;
+  TRY_STATUS(settle_types(survey, key, input, wishes, proposal.notes));
+  const bool is_count_valid = key_types() == sampled_types;
+  if (proposal.replaced_rows > 0 || !is_count_valid) {
+    KeyParts candidates = wishes.key.empty() ? key_candidates(survey, key) : KeyParts{};
+    if (!candidates.empty() || !is_count_valid) {
+      TRY(proposal.replaced_rows, complete_key(input, survey, key, std::move(candidates)));
+    }
+  }
+  TRY_STATUS(check_no_rows_are_lost(input, survey, key, wishes, proposal.replaced_rows));
+  if (std::string note = note_on_time(survey, key, input.options, wishes); !note.empty())
+    proposal.notes.push_back(std::move(note));
+  TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
+  return proposal;
+}
+
+// Advice on one value names only its word. With that flag alone, the next word would make the column text.
+void name_all_nulls(const SurveyInput& input, const Survey& survey, std::span<std::string> messages) {
+  if (std::ranges::none_of(messages, [](const std::string& text) { return text.contains("--null"); })) return;
+  const auto words = words_among_numbers(input, survey).value_or(std::vector<std::string>());
+  std::string flags;
+  for (const std::string& word : words) flags += (flags.empty() ? "--null " : " --null ") + shell_word(word);
+  for (std::string& text : messages) {
+    const auto is_named = [&text](const std::string& word) { return text.contains("--null " + quoted_excerpt(word)); };
+    const auto named = std::ranges::find_if(words, is_named);
+    if (named == words.end()) continue;
+    const std::string one = "--null " + quoted_excerpt(*named);
+    text.replace(text.find(one), one.size(), flags);
+  }
 }
 
 }  // namespace
@@ -553,34 +748,8 @@ std::string TableProposal::statement(const std::string& table) const {
 Result<TableProposal> propose_table(SurveyInput input, const ProposalWishes& wishes) {
   TRY(Survey survey, read_sample(input));
   if (survey.is_annotated) return propose_for_annotated(input, survey, wishes);
-  TableProposal proposal;
-  TRY_STATUS(choose_types(survey.columns, input.options, wishes));
-  if (wishes.key.empty() && !survey.first_object.empty()) {
-    const bool is_only = survey.lines.size() == 1 && input.options.points.empty();
-    TRY_STATUS(check_is_one_row(survey.first_object, is_only, input.options.columns_left));
-  }
-  if (const auto split = split_time_of(survey.columns, input.options); wishes.key.empty() && !split.empty())
-    return propose_joined(std::move(input), wishes, survey.columns, split);
-  TRY(KeyParts key, draft(survey, input.options, wishes));
-  if (std::string note = note_on_fine_time(survey.columns, input.options); !note.empty())
-    proposal.notes.push_back(std::move(note));
-  const auto key_types = [&] {
-    std::vector<TypeKind> types;
-    for (const KeyPart part : key) types.push_back(survey.columns[part.column].type);
-    return types;
-  };
-  const std::vector<TypeKind> sampled_types = key_types();
-  TRY(proposal.replaced_rows, check_rows(input, survey, key));
-  proposal.rows = survey.rows;
-  TRY_STATUS(settle_types(survey, key, input, wishes, proposal.notes));
-  const bool is_count_valid = key_types() == sampled_types;
-  if (proposal.replaced_rows > 0 || !is_count_valid) {
-    KeyParts candidates = wishes.key.empty() ? key_candidates(survey, key) : KeyParts{};
-    if (!candidates.empty() || !is_count_valid) {
-      TRY(proposal.replaced_rows, complete_key(input, survey, key, std::move(candidates)));
-    }
-  }
-  TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
+  Result<TableProposal> proposal = propose_for_rows(input, survey, wishes);
+  name_all_nulls(input, survey, proposal ? std::span(proposal->notes) : std::span(&proposal.error().detail, 1));
   return proposal;
 }
 

@@ -3,7 +3,8 @@
 // Always holds
 //   - the proposal is that of the first rows, unless later rows contradict it
 //   - a column gets a type only if every value fits it, as `import` reads values, or --max-errors covers the others
-//   - rows that would replace each other are counted
+//   - rows that would replace each other are counted, and a key that the user has not named loses no more than a few that differ
+//   - a table without a time gets a note
 //   - a file with a time gets the layout of a time series: the series is the partition, and the newest row comes first
 #pragma once
 

@@ -20,13 +20,6 @@ bool is_read_with(const ForeignForms& forms, const Type& type, const std::string
   return plain && parse_cell(type, *plain);
 }
 
-// Spreadsheets write their errors as #N/A, #DIV/0! and so on.
-bool may_mean_null(std::string_view text) {
-  constexpr std::string_view kWords[] = {"null", "\\n", "na", "n/a", "nan", "nat", "none", "nil", "-", "--", "?"};
-  return text.starts_with('#') ||
-         std::ranges::any_of(kWords, [&](std::string_view word) { return equal_ignoring_case(text, word); });
-}
-
 // The day format with the first time format under which it reads `text`; empty if there is none.
 std::string date_format_for(const std::string& day, const Type& type, const std::string& text) {
   for (const char* time :
@@ -131,6 +124,19 @@ bool holds_numbers(const Type& type) {
 }
 
 }  // namespace
+
+// Spreadsheets write their errors as #N/A, #DIV/0! and so on.
+bool may_mean_null(std::string_view text) {
+  constexpr std::string_view kWords[] = {"null", "\\n", "na", "n/a", "nan", "nat", "none", "nil", "-", "--", "?"};
+  return text.starts_with('#') ||
+         std::ranges::any_of(kWords, [&](std::string_view word) { return equal_ignoring_case(text, word); });
+}
+
+std::string shell_word(std::string_view text) {
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + '\'';
+}
 
 bool is_date_with_full_year(const std::string& text) {
   const std::string word(without_blanks(text));

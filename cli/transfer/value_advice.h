@@ -13,6 +13,9 @@ namespace ringlet::cli {
 // "; add --decimal-comma", or empty where no flag would help. A suggested format is one that reads `text`.
 std::string advice_for(const ForeignForms& forms, const Type& type, const std::string& text);
 
+bool may_mean_null(std::string_view text);      // such as n/a
+std::string shell_word(std::string_view text);  // a flag's value, in quotes
+
 bool is_date_with_full_year(const std::string& text);  // under a format that advice_for() would suggest
 
 // Whether the value of a first field without a name may be the number that pandas and R give each row.

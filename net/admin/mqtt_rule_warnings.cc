@@ -1,12 +1,14 @@
 // Puts into words what lost_topics.h and twin_names.h find, and adds who reads the tables.
 #include "net/admin/mqtt_rule_warnings.h"
 
+#include <algorithm>
 #include <set>
 
 #include "core/base/ascii.h"
 #include "core/features/alerts/settings.h"
 #include "core/features/ingest/mqtt/lost_topics.h"
 #include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/features/overview/tiles.h"
 #include "core/features/rollup/rollup_definition.h"
@@ -96,6 +98,28 @@ std::string source_removal_in_words(const CatalogState& after, const ingest::Mqt
          effect_on(readers, "If you need them, add the source again, or bind the rule to another with --source");
 }
 
+// A table does not record that a column is for the source's name, and a payload may fill any column, so this is no error. Empty if
+// the rule has left the same columns to the payload before.
+std::string unfilled_keys_in_words(const CatalogState& before, const CatalogState& after,
+                                   const ingest::MqttRule& rule) {
+  const TableRef table = after.schema->table(rule.keyspace, rule.table);
+  std::vector<std::string> names = ingest::keys_left_to_payload(rule, table);
+  const auto former = ingest::find_rule(*before.entries, rule.filter);
+  if (former && former->target() == rule.target() && ingest::keys_left_to_payload(*former, table) == names) return "";
+  if (rule.format == ingest::PayloadFormat::line) {  // whose tags usually fill the key
+    const std::vector<ingest::MqttRule> rules = ingest::rules_in(*after.entries);
+    std::erase_if(names, [&rules](const std::string& name) {
+      return std::ranges::count(rules, name, &ingest::MqttRule::source_column) == 0;
+    });
+  }
+  if (names.empty()) return "";
+  return "the primary key of " + rule.target() + " needs " + names_in_words(names) +
+         ", which this rule does not fill, so a message is rejected unless its payload has " +
+         (names.size() == 1 ? "that name" : "those names") +
+         ". If the source's name belongs there, give the rule --source-column " +
+         (names.size() == 1 ? names.front() : "COLUMN");
+}
+
 }  // namespace
 
 std::vector<std::string> readers_of_table(const CatalogState& state, const std::string& keyspace,
@@ -130,6 +154,8 @@ std::vector<std::string> mqtt_rule_warnings(const CatalogState& before, const Ca
                        " only in case");
   else if (written != lower_case(written) && !rule->table.empty() && !before.schema->table(rule->keyspace, rule->table))
     warnings.push_back("the new table's name has capitals, so CQL finds it only in quotes: write " + in_cql);
+  if (std::string text = unfilled_keys_in_words(before, after, *rule); !text.empty())
+    warnings.push_back(std::move(text));
   for (const ingest::LostTopics& loss : topics_lost_to(before, after, *rule))
     if (std::string text = loss_in_words(after, *rule, loss); !text.empty()) warnings.push_back(std::move(text));
   return warnings;

@@ -16,6 +16,8 @@ std::optional<uint16_t> parse_port(std::string_view text) {
 }  // namespace
 
 Result<HostPort> parse_host_port(std::string_view text) {
+  if (text.contains('@'))  // the other errors would repeat a password
+    return fail(Errc::config, "an address cannot contain a login: use HOST, HOST:PORT or [v6]:PORT");
   std::string_view host = text, port;
   bool has_port = false;
   if (text.starts_with('[')) {

@@ -383,6 +383,9 @@ Status check_against(const Rule& rule, const Schema& schema) {
   if (rule.has_number()) return invalid(name + " has no numeric or boolean column " + column);
   if (description.field(rule.column) == nullptr)
     return invalid(name + " has no column " + column + " that holds readings");
+  if (rule.kind == RuleKind::not_equals)
+    return invalid(name + " has no text in the column " + column +
+                   ": give --not-equals a whole number for a column of numbers, or true or false for a boolean");
   return invalid(name + " has no text in the column " + column +
                  ": use --above or --below for numbers, and --equals true or false for a boolean");
 }

@@ -12,6 +12,7 @@ inline constexpr const char* kCollisionAdvice = ": rename one on the device";
 inline constexpr const char* kSparkplugAdvice =
     ": have the device or a gateway publish JSON, or store the bytes in a blob column";
 inline constexpr const char* kBadPacketAdvice = ": correct the device that publishes it";
+inline constexpr const char* kOtherSourcesAdvice = ": add `--source @listener` to them with `ringlet mqtt set`";
 inline constexpr const char* kSameRowAdvice =
     ": use a table whose key ends with `nanos`, or has the member that tells them apart";
 

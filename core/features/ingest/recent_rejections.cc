@@ -24,6 +24,8 @@ constexpr std::array kKinds{
          "Send values of the column's type, or send them under another name."},
     Kind{"", Errc::unauthorized, "the role lacks a permission",
          "Grant the role `MODIFY`, `ALTER` for new columns and `CREATE` for new tables."},
+    Kind{kOtherSourcesAdvice, Errc::not_found, "the rule for the topic is bound to other sources",
+         "If you need these messages, add `--source @listener` to the rule's sources with `ringlet mqtt set`."},
     Kind{"", Errc::not_found, "no rule matches the topic", "If you need these topics, run `ringlet mqtt add`."},
     Kind{kUnknownMemberAdvice, Errc::invalid, "a member has no column",
          "Run `ringlet mqtt set FILTER --unknown-members add`, or `ignore`."},

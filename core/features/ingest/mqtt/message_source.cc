@@ -121,9 +121,8 @@ MessageSource::MessageSource(std::span<Message> messages, std::span<const MqttRu
       message.is_skipped = true;
     else if (std::ranges::any_of(rules_,
                                  [&](const MqttRule& r) { return match_topic(r.filter, message.topic, tags_); }))
-      message.rejection = Error(Errc::not_found,
-                                "the rule for the topic is bound to other sources: add `--source @listener` to them "
-                                "with `ringlet mqtt set`");
+      message.rejection =
+          with_advice(Errc::not_found, "the rule for the topic is bound to other sources", kOtherSourcesAdvice);
     else
       message.rejection = Error(Errc::not_found, "no rule matches the topic: add one with `ringlet mqtt add`");
   }

@@ -3,9 +3,18 @@
 
 #include <algorithm>
 
+#include "core/features/ingest/schema/layout.h"
 #include "core/features/ingest/sources/source.h"
 
 namespace ringlet::ingest {
+namespace {
+
+bool fills_column(const MqttRule& rule, const std::string& name) {
+  return rule.source_column == name ||
+         std::ranges::count(rule.keys, name) + std::ranges::count(named_levels(rule.filter), name) > 0;
+}
+
+}  // namespace
 
 std::vector<std::string> missing_sources(const CatalogEntries& entries, const MqttRule& rule) {
   std::vector<std::string> missing;
@@ -27,21 +36,28 @@ Status check_binding(const CatalogEntries& before, const CatalogEntries& after, 
 Status check_fills_source_column(const CatalogEntries& before, const MqttRule& rule, const TableRef& table) {
   if (!table) return {};
   const MqttRule former = find_rule(before, rule.filter).value_or(MqttRule());
-  const auto fills = [](const MqttRule& one, const std::string& name) {
-    return one.source_column == name ||
-           std::ranges::count(one.keys, name) + std::ranges::count(named_levels(one.filter), name) > 0;
-  };
   for (const MqttRule& other : rules_in(before)) {
     const std::string& name = other.source_column;
-    if (name.empty() || other.target() != rule.target() || fills(rule, name)) continue;
+    if (name.empty() || other.target() != rule.target() || fills_column(rule, name)) continue;
     const Column* const column = table->find(name);
     if (column == nullptr || column->kind == ColumnKind::regular || column->kind == ColumnKind::static_) continue;
-    if (former.target() == rule.target() ? !fills(former, name) : rule.format == PayloadFormat::line) continue;
+    if (former.target() == rule.target() ? !fills_column(former, name) : rule.format == PayloadFormat::line) continue;
     return fail(Errc::invalid, "the primary key of " + rule.target() + " holds the source's name in " + excerpt(name) +
                                    ", and cannot change: give the rule that column with --source-column, or name a "
                                    "new table with --table, which the rule then creates");
   }
   return {};
+}
+
+std::vector<std::string> keys_left_to_payload(const MqttRule& rule, const TableRef& table) {
+  std::vector<std::string> names;
+  if (!table) return names;
+  const Layout layout(table);
+  for (const Layout::Key& key : layout.keys)
+    if (const std::string& name = key.column->name;
+        key.source == KeySource::name && name != "topic" && !fills_column(rule, name))
+      names.push_back(name);
+  return names;
 }
 
 }  // namespace ringlet::ingest

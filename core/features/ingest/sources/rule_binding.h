@@ -16,5 +16,7 @@ Status check_binding(const CatalogEntries& before, const CatalogEntries& after, 
 // Errc::invalid if a rule in `before` stores the source's name in a key column of `table`, and this rule would leave that column
 // empty. `table` is the rule's, or null. A stored rule that already does without the column passes.
 Status check_fills_source_column(const CatalogEntries& before, const MqttRule& rule, const TableRef& table);
+// The key columns of `table` that neither the topic, the source's name nor --key fills, so that each payload must have them.
+std::vector<std::string> keys_left_to_payload(const MqttRule& rule, const TableRef& table);
 
 }  // namespace ringlet::ingest
