@@ -102,14 +102,19 @@ KeyParts plain_key(const Columns& columns, size_t time) {
   return key;
 }
 
-// A depth such as 10 cm may name a series. It then tells apart the rows of each time, or it stays the same in a series.
+// A depth such as 10 cm may name a series. It then fills a grid with the times, or has a few values beside another reading.
 bool is_reading_with_unit(const Columns& columns, size_t i, size_t time) {
+  constexpr size_t kLabelValuesMax = 8;
   const std::string unit = unit_of(columns[i]);
   if (unit.empty()) return false;
   bool has_other_reading = false;
-  for (size_t other = 0; other < columns.size(); ++other)
-    has_other_reading |= (is_number(columns[other].type) && !names_identifier(columns[other].name)) ||
-                         (other > i && !unit_of(columns[other]).empty());
+  for (size_t other = 0; other < columns.size(); ++other) {
+    const SurveyedColumn& column = columns[other];
+    const bool may_be_hour =
+        other == time + 1 && other < i && column.all(is_hour_text) && columns[time].all(is_day_text);
+    has_other_reading |= (is_number(column.type) && !names_identifier(column.name) && !may_be_hour) ||
+                         (other > i && !unit_of(column).empty());
+  }
   const size_t rows = columns[i].values.size();
   const auto count_with_it = [&](KeyParts key) {
     key.push_back({i});
@@ -119,12 +124,11 @@ bool is_reading_with_unit(const Columns& columns, size_t i, size_t time) {
   const size_t points = rows - count_replaced(columns, key), told_apart = count_with_it(key);
   key.pop_back();
   const size_t series = rows - count_replaced(columns, key), values = count_with_it(key);
-  const bool is_before_time = i < time;
-  // Labels fill much of the grid of their values and the times, and most readings differ.
-  if (told_apart > points && (has_other_reading || is_before_time) && values * points <= 4 * told_apart * series &&
-      4 * (told_apart - points) >= points)
-    return false;
-  const bool is_of_reading = unit.contains('%') || unit.contains("°");
+  const bool is_before_time = i < time, is_of_reading = unit.contains('%') || unit.contains("°");
+  const bool fills_grid =
+      2 * values <= rows && values * points <= 2 * told_apart * series && 4 * told_apart >= 5 * points;
+  if (fills_grid && (has_other_reading || is_before_time)) return false;
+  if (has_other_reading && !is_of_reading && values <= kLabelValuesMax * series && 4 * values <= rows) return false;
   if (values == series) return !is_before_time && (is_of_reading || !has_other_reading);
   return !is_before_time || is_of_reading || !has_other_reading || 2 * values > rows;
 }
@@ -357,6 +361,25 @@ std::string example_of(const SurveyedColumn& column) {
   return first == column.values.end() ? "" : (*first)->substr(0, kExampleBytes);
 }
 
+// Empty unless the column has a unit. A label gets no note if the sample needs it, or if it follows from the other labels.
+std::string note_on_unit(const Columns& columns, size_t i, const KeyParts& key, const ProposalWishes& wishes) {
+  const std::string unit = unit_of(columns[i]);
+  if (unit.empty()) return {};
+  const std::string name = "column " + columns[i].name, has_unit = "its values have the unit " + quoted_excerpt(unit);
+  if (!is_in(key, {i}))
+    return name + " is text, because " + has_unit +
+           "; to chart or sum them, remove the unit from the file and import it into a new table";
+  if (!wishes.key.empty() || !time_of(columns, key)) return {};
+  KeyParts others = key;
+  std::erase(others, KeyPart{i});
+  const KeyParts labels(key.begin(), key.end() - 1), other_labels(others.begin(), others.end() - 1);
+  if (count_replaced(columns, others) > count_replaced(columns, key) ||
+      count_replaced(columns, other_labels) == count_replaced(columns, labels))
+    return {};
+  return name + " names the series, although " + has_unit +
+         "; if they are readings, remove the unit from the file and import it into a new table";
+}
+
 // Makes text of the columns that later values do not fit, unless --max-errors covers those rows.
 Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& input, const ProposalWishes& wishes,
                     std::vector<std::string>& notes) {
@@ -364,9 +387,8 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
     if (column.is_chosen) continue;
-    if (const std::string unit = unit_of(column); !unit.empty() && !(time_of(survey.columns, key) && is_in(key, {i}))) {
-      notes.push_back("column " + column.name + " is text, because its values have the unit " + quoted_excerpt(unit) +
-                      "; to chart or sum them, remove the unit from the file and import it into a new table");
+    if (std::string note = note_on_unit(survey.columns, i, key, wishes); !note.empty()) {
+      notes.push_back(std::move(note));
       continue;
     }
     std::optional<OddValue> odd = odd_value_of(column, survey, input.options);
@@ -457,11 +479,14 @@ std::string flags_to_join_hours(const Columns& columns, const KeyParts& key, con
 
 // The column outside the key that tells the most rows of the sample apart. Fractions are readings, unless they are times of day.
 std::optional<size_t> most_telling_column(const Columns& columns, const KeyParts& key, const FileOptions& options) {
+  constexpr size_t kTellingRows = 12;
   std::optional<size_t> best;
   const size_t replaced = count_replaced(columns, key);
   std::pair least(replaced, false);
   for (size_t i = 0, tried = 0; i < columns.size() && tried < kCandidatesMax && replaced > 0; ++i) {
     if (is_in(key, {i}) || !columns[i].is_complete() || columns[i].key_use == KeyUse::never) continue;
+    // The last column is the reading, unless it is beside the time or many rows say otherwise.
+    if (i + 1 == columns.size() && i != key.back().column + 1 && replaced < kTellingRows) continue;
     ++tried;
     const bool is_clock = !flags_to_join_hours(columns, key, options, i).empty();
     if (!is_clock && (columns[i].type == TypeKind::double_ || key.size() + 1 == columns.size())) continue;
@@ -502,9 +527,14 @@ Status check_no_rows_are_lost(const SurveyInput& input, const Survey& survey, co
   if (telling) {
     KeyParts wider = key;
     wider.insert(std::ranges::find(wider, KeyPart{key.back().column}), KeyPart{*telling});
-    advice = "if column " + columns[*telling].name +
-             (joining.empty() ? "" : " is the time of day, add " + joining + "; if it") + " names a series, add " +
-             flag_for(wider);
+    const SurveyedColumn &column = columns[*telling], &date = columns[key.back().column];
+    advice = "if column " + column.name;
+    if (!joining.empty())
+      advice += " is the time of day, add " + joining + "; if it";
+    else if (names_time(column.name) && date.all(is_day_text))
+      advice += " is the time of day, write it as 08:30 and add --join-time " +
+                shell_word(date.name + ',' + column.name) + "; if it";
+    advice += " names a series, add " + flag_for(wider);
   }
   if (joining.empty() && time_of(columns, key) && !input.options.zone && 2 * lost <= survey.rows)
     advice += "; if local times repeat an hour, add --time-zone";

@@ -1,4 +1,4 @@
-// Only known units count, because names such as 3B or 2nd also begin with a number.
+// After a whole number only known units count, because names such as 3B or 2 East also begin with one.
 #include "cli/transfer/units.h"
 
 #include <algorithm>
@@ -23,12 +23,13 @@ bool is_known_unit(std::string_view unit, bool is_attached_to_integer) {
   if (unit.empty() || unit.size() > kUnitBytesMax) return false;
   for (const std::string_view sign : {"%", "°", "º", "℃", "℉", "µ", "μ", "Ω", "²", "³", "‰", "$", "€", "£", "¥"})
     if (unit.contains(sign)) return true;
-  // 1A and 2B are rooms or seats.
-  if (is_attached_to_integer && (unit == "A" || unit == "B" || unit == "a" || unit == "b")) return false;
+  // 1A and 2B are rooms or seats, and 4G is a network.
+  if (is_attached_to_integer && unit.size() == 1 && std::string_view("ABGab").contains(unit)) return false;
   return kUnits.contains(' ' + lower_case(unit.substr(0, unit.find('/'))) + ' ');
 }
 
 std::string_view unit_in(std::string_view text) {
+  constexpr size_t kOtherUnitBytesMax = 6;
   const size_t begin = text.find_first_of("0123456789");
   if (begin == std::string_view::npos) return {};
   const size_t end = std::min(text.find_first_not_of("0123456789.,", begin), text.size());
@@ -38,7 +39,11 @@ std::string_view unit_in(std::string_view text) {
     if (after.starts_with(blank)) after.remove_prefix(blank.size());
   if (before == "$" || before == "€" || before == "£" || before == "¥") return after.empty() ? before : "";
   const bool is_integer = text.substr(begin, end - begin).find_first_of(".,") == std::string_view::npos;
-  const bool is_known = is_known_unit(after, is_integer && end + after.size() == text.size());
+  const bool is_attached = end + after.size() == text.size();
+  const bool is_short_word =
+      after.size() <= kOtherUnitBytesMax && after.find_first_of("0123456789 ") == std::string_view::npos;
+  const bool is_known =
+      is_known_unit(after, is_integer && is_attached) || (!is_integer && !is_attached && is_short_word);
   return is_known && (before.empty() || before == "\u2212") ? after : "";
 }
 

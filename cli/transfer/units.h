@@ -7,7 +7,7 @@
 
 namespace ringlet::cli {
 
-// That of the first value. Empty unless the column is text, and most of its sample is numbers with a known unit.
+// That of the first value. Empty unless the column is text, and most of its sample is numbers with a unit.
 std::string unit_of(const SurveyedColumn& sample);
 
 }  // namespace ringlet::cli

@@ -93,7 +93,7 @@ def error_codes() -> None:
         assert "error is not none" in listed and 'error is "E21", not "none"' in listed, listed
         plant.write('f,room=a error="none"', 'f,room=b error="none"')
         plant.expect()
-        refused(plant.ask("alert set fault --column t"), "has no text")
+        refused(plant.ask("alert set fault --column t"), "has no text", "give --not-equals a whole number")
 
 
 @test

@@ -54,6 +54,8 @@ def two_brokers() -> None:
         with Publisher(node) as device:
             device.publish("tele/m2", "1")
         assert "--source @listener" in done(node.command("mqtt", "rejected")).out
+        until("health names the cause", lambda: "bound to other sources" in json.dumps(node.request("GET", "/api/v1/health").json()))
+        assert "north: its rules cover only tele/+" in done(node.command("mqtt", "source", "list")).out
         node.mqtt("source", "remove", "south")
         until("the rule is reported", lambda: "mqtt_source_missing" in findings(node))
 
@@ -119,6 +121,18 @@ def source_column_stays() -> None:
         device.publish("pw/a", "1")
         assert node.values("SELECT broker, value FROM p.pw") == [("@listener", 1)]
         node.mqtt("set", "pw/{d}", "--no-source-column", "--table", "p.plain")
+
+        # No rule says any longer what the column is for, and a payload could fill it.
+        warning = "the primary key of p.pw needs broker, which this rule does not fill"
+        assert warning in done(node.command("mqtt", "set", "pw/{d}", "--table", "p.pw")).err
+        assert warning not in done(node.command("mqtt", "set", "pw/{d}", "--flatten")).err
+        assert "--source-column broker" in done(node.command("mqtt", "add", "more/{d}", "--table", "p.pw")).err
+        assert warning not in done(node.command("mqtt", "add", "keyed/{d}", "--table", "p.pw", "--key", "broker")).err
+        rule = {"filter": "route/{d}", "keyspace": "p", "table": "pw"}
+        assert warning in node.request("POST", "/api/v1/mqtt", json.dumps(rule)).json()["warnings"][0]
+        file.write_text('[[mqtt_rule]]\nfilter = "file/{d}"\nkeyspace = "p"\ntable = "pw"\n')
+        applied = done(node.command("setup", "apply", file))
+        assert warning in applied.out + applied.err, applied
 
 
 @test

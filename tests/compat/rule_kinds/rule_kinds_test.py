@@ -4,15 +4,18 @@ import contextlib
 import dataclasses
 import hashlib
 import json
+import os
 import pathlib
+import pty
 import re
 import shlex
 import socket
+import subprocess
 import tomllib
 import urllib.error
 import urllib.request
 
-from suite import Folder, Node, done, ringlet, run_all, test
+from suite import BINARY, Folder, Node, done, ringlet, run_all, test
 
 SCHEMA = """CREATE KEYSPACE plant WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1};
 CREATE TABLE plant.readings (room text, time timestamp, value double, PRIMARY KEY (room, time)) WITH default_time_to_live = 86400"""
@@ -75,6 +78,7 @@ class Box:
         self.folder, self.port, self.data = folder, port, folder / name
         self.node = Node(self.data, "--peer-port", "0")
         self.key = hashlib.sha256(KEY_FILE.encode()).hexdigest()
+        self.warnings = []  # of the last response
 
     def filled(self, text):
         for name, value in (('"{port}"', self.port), ("{port}", self.port), ("{folder}", self.folder), (KEY_HASH, self.key),
@@ -89,6 +93,7 @@ class Box:
         except urllib.error.HTTPError as error:
             response = error
         text = response.read().decode()
+        self.warnings = response.headers.get_all("X-Ringlet-Warning", [])
         assert not self.has_secret(text + str(response.headers)), (path, text)
         return response.status, json.loads(text)
 
@@ -208,11 +213,12 @@ def rollup_start():
 
 @test
 def secrets_stay_secret():
-    """No secret, and no value of a misspelled member, reaches a response or the log"""
+    """No secret, and no value of a misspelled member, reaches a response or the log, but the response names that member"""
     for kind in KINDS:
         with boxes(1) as (box,):
             box.add(kind)
-            box.ask(kind.path, {**kind.body, "pasword": "sesame", "login": {"secret": "sesame"}})
+            _, answer = box.ask(kind.path, {**kind.body, "pasword": "sesame", "login": {"secret": "sesame"}})
+            assert re.search('"(pasword|login)" is unknown', " ".join([*box.warnings, answer.get("error", "")])), (kind.section, answer)
             box.ask(kind.path, {**kind.body, "password": ["sesame"], "store": {"pasword": "sesame"}})
             box.ask(kind.path, {**kind.body, "name": "b", "to": [{"host": "ann:sesame@127.0.0.1"}]})
             box.ask(kind.path + "?password=sesame", kind.body)
@@ -238,6 +244,59 @@ def secrets_stay_with_their_server():
                 assert box.run("setup", "export") == before
                 login = {name: "sesame too" for name in ("password", "authorization") if name in kind.body} or {"user": ""}
                 assert box.ask(kind.change[0], {**kind.change[1], **login})[0] == 200, kind.section
+
+
+@test
+def client_key_stays_with_its_broker():
+    """A source's client key goes to a new server only if the request gives it again"""
+    with boxes(1) as (box,):
+        cert, key = box.folder / "client.pem", box.folder / "client.key"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=ann",
+                        "-keyout", key, "-out", cert], check=True, capture_output=True)
+        login = {"cert": cert.read_text(), "cert_key": key.read_text()}
+        assert box.ask("/mqtt/sources", {"name": "a", "url": "mqtts://127.0.0.1:{port}", **login})[0] == 200
+        before, moved = box.run("setup", "export"), {"name": "a", "url": "mqtts://localhost:{port}"}
+        for change in (moved, {**moved, "cert": login["cert"]}):
+            status, answer = box.ask("/mqtt/sources/change", change)
+            assert status == 400 and "cert_key is for another server" in answer["error"], answer
+        assert box.run("setup", "export") == before
+        assert box.ask("/mqtt/sources/change", {**moved, **login})[0] == 200
+
+
+@test
+def terminal_asks_before_a_password_moves():
+    """On a terminal, a new CQL node gets the stored password only after a yes. With --json, there is a warning instead"""
+    with boxes(1) as (box,):
+        box.add(next(kind for kind in KINDS if kind.is_moved))
+
+        def move(host, typed, *flags):
+            keyboard, terminal = pty.openpty()
+            os.write(keyboard, typed)
+            command = [BINARY, "uplink", "set", "a", "--to", f"{host}:{box.port}", "--http-port", str(box.node.http_port), *flags]
+            ended = subprocess.run(command, stdin=terminal, stdout=terminal, stderr=subprocess.PIPE, text=True, timeout=60, check=False)
+            os.close(terminal)
+            said = b""
+            with contextlib.suppress(OSError):  # the end of a terminal's output
+                while piece := os.read(keyboard, 4096):
+                    said += piece
+            os.close(keyboard)
+            return ended.returncode, said.decode() + ended.stderr, box.ask("/uplinks")[1]["uplinks"][0]["to"][0]["host"]
+
+        for typed, code, host in ((b"\n", 1, "127.0.0.1"), (b"y\n", 0, "localhost")):
+            ended, said, stored = move("localhost", typed)
+            assert (ended, stored) == (code, host) and "Send the stored password to localhost? [y/N]" in said, said
+        ended, said, stored = move("127.0.0.1", b"", "--json")
+        assert (ended, stored) == (0, "127.0.0.1") and "[y/N]" not in said and "warning: the stored password now goes to" in said, said
+
+
+@test
+def a_login_in_an_address_is_not_repeated():
+    """An error about an address does not show the password in it"""
+    with boxes(1) as (box,):
+        for address in ("ann:sesame@127.0.0.1", "ann:sesame,x@127.0.0.1", "ann:sesame@127.0.0.1:9042"):
+            for words in (("uplink", "add", "a", "--table", "plant.readings", "--to"), ("status", "--host")):
+                outcome = ringlet(*words, address, "--http-port", box.node.http_port)
+                assert outcome.code != 0 and "cannot contain a login" in outcome.err and not box.has_secret(outcome.err), outcome
 
 
 @test

@@ -98,7 +98,7 @@ TEST_SUITE("table_proposal") {
   }
   TEST_CASE("a first field without a name is skipped only if it numbers the rows, and with a note") {
     CHECK(proposed(",Year,temp\n2026-01-05 10:00:00-07:00,2026,20.5\n").contains("--columns 'NAME,year,temp'"));
-    CHECK_EQ(propose_table({.text = ",k,v\n0,a,1\n"}, {}).value().notes.size(), 1);
+    CHECK_EQ(propose_table({.text = ",k,ts,v\n0,a,2026-01-05,1\n"}, {}).value().notes.size(), 1);
   }
   TEST_CASE("a time of day in the partition key, or an odd reading, gets a note") {
     const auto note = [](const std::string& text) { return propose_table({.text = text}, {}).value().notes.at(0); };
@@ -125,7 +125,7 @@ TEST_SUITE("table_proposal") {
               .contains("add --date-format %s%f"));
   }
   TEST_CASE("numbers with units or with no-break spaces do not become text in silence") {
-    CHECK_EQ(propose_table({.text = "k,v\na,21.5 kWh\n"}, {}).value().notes.size(), 1);
+    CHECK_EQ(propose_table({.text = "k,ts,v\na,2026-01-05,21.5 kWh\n"}, {}).value().notes.size(), 1);
     CHECK(proposed("k;v\na;1\u00A0201,5\n").contains("add --decimal-comma"));
   }
   TEST_CASE("a title is not taken for the only column, whatever separates the rows below it") {
