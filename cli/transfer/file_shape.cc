@@ -78,7 +78,7 @@ Status refuse_other_formats(BytesView text) {
   if (text.size() > kTarMarkAt && text.substr(kTarMarkAt).starts_with("ustar") && text[kTarMarkAt - 1] == '\0')
     return fail(Errc::invalid, "this is a tar archive, not CSV; unpack it with tar -xf first");
   if (text.starts_with("%PDF-")) return fail(Errc::invalid, "this is a PDF document, not CSV; export the data as CSV");
-  if (text.starts_with("version https://git-lfs."))
+  if (text.starts_with("version ") && text.substr(0, text.find('\n')).contains("/git-lfs."))
     return fail(Errc::invalid,
                 "this is a Git LFS pointer, not the data; run `git lfs pull`, or download the raw file instead");
   const std::string tag = lower_case(without_blanks(text, " \t\r\n").substr(0, kTagBytes));

@@ -3,12 +3,13 @@
 #include "cli/transfer/table_proposal.h"
 
 #include <algorithm>
-#include <set>
 #include <span>
 #include <utility>
 
 #include "cli/transfer/column_types.h"
 #include "cli/transfer/local_times.h"
+#include "cli/transfer/lost_rows.h"
+#include "cli/transfer/sample_keys.h"
 #include "cli/transfer/time_advice.h"
 #include "cli/transfer/units.h"
 #include "cli/transfer/value_advice.h"
@@ -20,55 +21,12 @@
 namespace ringlet::cli {
 namespace {
 
-constexpr size_t kSecondsDigits = 10, kMicrosecondsDigits = 16, kNanosecondsDigits = 19;
+constexpr size_t kSecondsDigits = 10;
 constexpr size_t kCandidatesMax = 32;  // for the key, in one pass
-
-using Columns = std::vector<SurveyedColumn>;
 
 std::optional<size_t> index_of(const Columns& columns, std::string_view name) {
   const auto found = std::ranges::find(columns, name, &SurveyedColumn::name);
   return found == columns.end() ? std::nullopt : std::optional(static_cast<size_t>(found - columns.begin()));
-}
-
-bool is_in(const KeyParts& key, KeyPart part) { return std::ranges::find(key, part) != key.end(); }
-
-// The column that sorts the rows, if it is a time.
-std::optional<size_t> time_of(const Columns& columns, const KeyParts& key) {
-  if (key.empty() || columns[key.back().column].type != TypeKind::timestamp) return std::nullopt;
-  return key.back().column;
-}
-
-bool has_timestamp(const Columns& columns) {
-  return std::ranges::count(columns, TypeKind::timestamp, &SurveyedColumn::type) > 0;
-}
-
-size_t count_replaced(const Columns& columns, const KeyParts& key) {
-  const size_t rows = columns.front().values.size();
-  std::set<std::string> seen;
-  for (size_t row = 0; row < rows; ++row) {
-    std::string text;
-    for (const KeyPart part : key) {
-      const SurveyedColumn& column = columns[part.column];
-      const bool is_apart = row < column.is_repeated_time.size() && column.is_repeated_time[row];
-      text += (is_apart ? std::to_string(row) : column.values[row].value_or("")) + '\0';
-    }
-    seen.insert(std::move(text));
-  }
-  return rows - seen.size();
-}
-
-bool is_unique(const Columns& columns, size_t column) {
-  return columns[column].values.size() > 10 && count_replaced(columns, {{column}}) == 0;
-}
-
-bool can_name_series(const SurveyedColumn& sample) {
-  return sample.key_use != KeyUse::never && sample.is_complete() &&
-         (sample.type == TypeKind::text || sample.type == TypeKind::uuid ||
-          (sample.type == TypeKind::bigint && names_identifier(sample.name)));
-}
-
-bool is_row_number(const Columns& columns, size_t column) {
-  return columns[column].type == TypeKind::bigint && is_unique(columns, column);
 }
 
 bool names_remark(const std::string& name) {
@@ -91,46 +49,6 @@ void find_key_uses(Columns& columns, const FileOptions& options) {
       column.key_use = has_measurement ? KeyUse::if_needed : KeyUse::never;
     if (column.name == "state" && index_of(columns, "entity_id")) column.key_use = KeyUse::never;
   }
-}
-
-// The sample's labels that have no unit, and the time.
-KeyParts plain_key(const Columns& columns, size_t time) {
-  KeyParts key;
-  for (size_t i = 0; i < columns.size(); ++i)
-    if (can_name_series(columns[i]) && unit_of(columns[i]).empty() && !is_row_number(columns, i)) key.push_back({i});
-  key.push_back({time});
-  return key;
-}
-
-// A depth such as 10 cm may name a series. It then fills a grid with the times, or has a few values beside another reading.
-bool is_reading_with_unit(const Columns& columns, size_t i, size_t time) {
-  constexpr size_t kLabelValuesMax = 8;
-  const std::string unit = unit_of(columns[i]);
-  if (unit.empty()) return false;
-  bool has_other_reading = false;
-  for (size_t other = 0; other < columns.size(); ++other) {
-    const SurveyedColumn& column = columns[other];
-    const bool may_be_hour =
-        other == time + 1 && other < i && column.all(is_hour_text) && columns[time].all(is_day_text);
-    has_other_reading |= (is_number(column.type) && !names_identifier(column.name) && !may_be_hour) ||
-                         (other > i && !unit_of(column).empty());
-  }
-  const size_t rows = columns[i].values.size();
-  const auto count_with_it = [&](KeyParts key) {
-    key.push_back({i});
-    return rows - count_replaced(columns, key);
-  };
-  KeyParts key = plain_key(columns, time);
-  const size_t points = rows - count_replaced(columns, key), told_apart = count_with_it(key);
-  key.pop_back();
-  const size_t series = rows - count_replaced(columns, key), values = count_with_it(key);
-  const bool is_before_time = i < time, is_of_reading = unit.contains('%') || unit.contains("°");
-  const bool fills_grid =
-      2 * values <= rows && values * points <= 2 * told_apart * series && 4 * told_apart >= 5 * points;
-  if (fills_grid && (has_other_reading || is_before_time)) return false;
-  if (has_other_reading && !is_of_reading && values <= kLabelValuesMax * series && 4 * values <= rows) return false;
-  if (values == series) return !is_before_time && (is_of_reading || !has_other_reading);
-  return !is_before_time || is_of_reading || !has_other_reading || 2 * values > rows;
 }
 
 // Labels before the first measurement name the series. A later one, such as a status, joins only if it tells rows apart.
@@ -185,11 +103,6 @@ Status check_times_are_complete(const Survey& survey) {
                     std::to_string(empty));
   }
   return {};
-}
-
-void keep_readings_with_units_out(Columns& columns, size_t time) {
-  for (size_t i = 0; i < columns.size(); ++i)
-    if (is_reading_with_unit(columns, i, time)) columns[i].key_use = KeyUse::never;
 }
 
 Result<KeyParts> sampled_key(Survey& survey, const FileOptions& options, const ProposalWishes& wishes) {
@@ -325,18 +238,6 @@ std::vector<std::string> split_time_of(const Columns& columns, const FileOptions
   return {};
 }
 
-// The CSV of /query has such a time. Empty if there is none, or if the table has a timestamp.
-std::string note_on_fine_time(const Columns& columns, const FileOptions& options) {
-  if (!options.forms.dates.empty() || has_timestamp(columns)) return {};
-  for (const SurveyedColumn& column : columns)
-    if (column.type == TypeKind::bigint && !column.is_chosen && names_time(column.name) &&
-        (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits)))
-      return "column " + column.name +
-             " is a number, which charts and InfluxQL cannot read as a time; add --date-format %s%f to make it a "
-             "timestamp";
-  return {};
-}
-
 // Readings that are whole numbers so far often have fractions later.
 bool is_whole_reading(const Columns& columns, size_t i, const KeyParts& key) {
   const SurveyedColumn& column = columns[i];
@@ -361,25 +262,6 @@ std::string example_of(const SurveyedColumn& column) {
   return first == column.values.end() ? "" : (*first)->substr(0, kExampleBytes);
 }
 
-// Empty unless the column has a unit. A label gets no note if the sample needs it, or if it follows from the other labels.
-std::string note_on_unit(const Columns& columns, size_t i, const KeyParts& key, const ProposalWishes& wishes) {
-  const std::string unit = unit_of(columns[i]);
-  if (unit.empty()) return {};
-  const std::string name = "column " + columns[i].name, has_unit = "its values have the unit " + quoted_excerpt(unit);
-  if (!is_in(key, {i}))
-    return name + " is text, because " + has_unit +
-           "; to chart or sum them, remove the unit from the file and import it into a new table";
-  if (!wishes.key.empty() || !time_of(columns, key)) return {};
-  KeyParts others = key;
-  std::erase(others, KeyPart{i});
-  const KeyParts labels(key.begin(), key.end() - 1), other_labels(others.begin(), others.end() - 1);
-  if (count_replaced(columns, others) > count_replaced(columns, key) ||
-      count_replaced(columns, other_labels) == count_replaced(columns, labels))
-    return {};
-  return name + " names the series, although " + has_unit +
-         "; if they are readings, remove the unit from the file and import it into a new table";
-}
-
 // Makes text of the columns that later values do not fit, unless --max-errors covers those rows.
 Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& input, const ProposalWishes& wishes,
                     std::vector<std::string>& notes) {
@@ -387,7 +269,7 @@ Status settle_types(Survey& survey, const KeyParts& key, const SurveyInput& inpu
   for (size_t i = 0; i < survey.columns.size(); ++i) {
     SurveyedColumn& column = survey.columns[i];
     if (column.is_chosen) continue;
-    if (std::string note = note_on_unit(survey.columns, i, key, wishes); !note.empty()) {
+    if (std::string note = note_on_unit(survey.columns, i, key, !wishes.key.empty()); !note.empty()) {
       notes.push_back(std::move(note));
       continue;
     }
@@ -468,102 +350,6 @@ std::vector<std::string> key_names(const Columns& columns, const KeyParts& key,
     names.push_back(constant != constants.end() ? *constant : column_name_of(name));
   }
   return names;
-}
-
-// Empty unless the key's time is a day, and the values of column `i` may be times of day.
-std::string flags_to_join_hours(const Columns& columns, const KeyParts& key, const FileOptions& options, size_t i) {
-  const auto time = time_of(columns, key);
-  // Something else must be the reading.
-  return time && key.size() + 1 < columns.size() ? flags_to_join(columns[*time], columns[i], options) : "";
-}
-
-// The column outside the key that tells the most rows of the sample apart. Fractions are readings, unless they are times of day.
-std::optional<size_t> most_telling_column(const Columns& columns, const KeyParts& key, const FileOptions& options) {
-  constexpr size_t kTellingRows = 12;
-  std::optional<size_t> best;
-  const size_t replaced = count_replaced(columns, key);
-  std::pair least(replaced, false);
-  for (size_t i = 0, tried = 0; i < columns.size() && tried < kCandidatesMax && replaced > 0; ++i) {
-    if (is_in(key, {i}) || !columns[i].is_complete() || columns[i].key_use == KeyUse::never) continue;
-    // The last column is the reading, unless it is beside the time or many rows say otherwise.
-    if (i + 1 == columns.size() && i != key.back().column + 1 && replaced < kTellingRows) continue;
-    ++tried;
-    const bool is_clock = !flags_to_join_hours(columns, key, options, i).empty();
-    if (!is_clock && (columns[i].type == TypeKind::double_ || key.size() + 1 == columns.size())) continue;
-    KeyParts wider = key;
-    wider.push_back({i});
-    if (const std::pair left(count_replaced(columns, wider), !is_clock); left < least) {
-      least = left;
-      best = i;
-    }
-  }
-  return best;
-}
-
-// A few rows that replace others may be corrections, and get a note. More mean that the proposed key is wrong.
-Status check_no_rows_are_lost(const SurveyInput& input, const Survey& survey, const KeyParts& key,
-                              const ProposalWishes& wishes, uint64_t replaced) {
-  constexpr uint64_t kFewRows = 100, kRowsPerCorrection = 100;
-  if (replaced == 0 || !wishes.key.empty()) return {};
-  TRY(const uint64_t copies, count_copies(input, survey, key));
-  const uint64_t lost = replaced - std::min(copies, replaced);
-  if (lost == 0) return {};
-  const Columns& columns = survey.columns;
-  const auto telling = survey.is_annotated ? std::nullopt : most_telling_column(columns, key, input.options);
-  const std::string joining = telling ? flags_to_join_hours(columns, key, input.options, *telling) : "";
-  // Earlier releases kept these rows, by putting that reading into the key.
-  const bool has_unit = std::ranges::any_of(columns, [](const SurveyedColumn& column) {
-    return column.key_use == KeyUse::never && !unit_of(column).empty();
-  });
-  const bool is_few = lost == 1 || (lost <= kFewRows && lost * kRowsPerCorrection <= survey.rows);
-  if (is_few && joining.empty() && !has_unit) return {};
-  const auto flag_for = [&](const KeyParts& parts) {
-    std::string names;
-    for (const std::string& name : key_names(columns, parts, wishes.constants, wishes))
-      names += (names.empty() ? "" : ",") + name;
-    return "--key " + shell_word(names);
-  };
-  std::string advice = "name a key that tells the rows apart with --key NAME,...";
-  if (telling) {
-    KeyParts wider = key;
-    wider.insert(std::ranges::find(wider, KeyPart{key.back().column}), KeyPart{*telling});
-    const SurveyedColumn &column = columns[*telling], &date = columns[key.back().column];
-    advice = "if column " + column.name;
-    if (!joining.empty())
-      advice += " is the time of day, add " + joining + "; if it";
-    else if (names_time(column.name) && date.all(is_day_text))
-      advice += " is the time of day, write it as 08:30 and add --join-time " +
-                shell_word(date.name + ',' + column.name) + "; if it";
-    advice += " names a series, add " + flag_for(wider);
-  }
-  if (joining.empty() && time_of(columns, key) && !input.options.zone && 2 * lost <= survey.rows)
-    advice += "; if local times repeat an hour, add --time-zone";
-  return fail(Errc::invalid, grouped(lost) + " of " + counted(survey.rows, "row") +
-                                 " would be lost, because rows with different values have the same key; " + advice +
-                                 "; to keep only the last of such rows, add " + flag_for(key));
-}
-
-// Empty unless the table has no time, or the file seems to have a time of day that the table's time lacks.
-std::string note_on_time(const Survey& survey, const KeyParts& key, const FileOptions& options,
-                         const ProposalWishes& wishes) {
-  const Columns& columns = survey.columns;
-  if (const auto time = time_of(columns, key); time && wishes.key.empty()) {
-    const std::string advice = advice_on_time_of_day(columns, columns[*time], options);
-    return advice.empty() ? "" : "the table's times are whole days; " + advice + " with a new table";
-  }
-  const std::string none = "the table has no time";
-  const auto timestamp = std::ranges::find(columns, TypeKind::timestamp, &SurveyedColumn::type);
-  if (timestamp != columns.end())
-    return timestamp->is_complete() || !wishes.key.empty()
-               ? ""
-               : none + " in its key, so it cannot be charted: column " + timestamp->name + " is empty in some rows";
-  std::string advice = note_on_fine_time(columns, options);
-  if (advice.empty()) advice = advice_on_missing_time(survey, options);
-  if (advice.empty())
-    return none +
-           ", so it cannot be charted; if the file has one, name it with --type COLUMN=timestamp or --join-time, and a "
-           "new table";
-  return none + ", so it cannot be charted. For a new table: " + advice;
 }
 
 // A type cannot be changed, and a channel that is still empty most likely gets numbers. Its sibling takes any text that comes instead.
@@ -735,7 +521,7 @@ Result<TableProposal> propose_for_rows(const SurveyInput& input, Survey& survey,
     }
   }
   TRY_STATUS(check_no_rows_are_lost(input, survey, key, wishes, proposal.replaced_rows));
-  if (std::string note = note_on_time(survey, key, input.options, wishes); !note.empty())
+  if (std::string note = note_on_time(survey, key, input.options, !wishes.key.empty()); !note.empty())
     proposal.notes.push_back(std::move(note));
   TRY_STATUS(lay_out(survey, key, input.options, wishes, proposal));
   return proposal;

@@ -186,4 +186,37 @@ std::string advice_on_missing_time(const Survey& survey, const FileOptions& opti
   return {};
 }
 
+std::string note_on_fine_time(const Columns& columns, const FileOptions& options) {
+  constexpr size_t kMicrosecondsDigits = 16, kNanosecondsDigits = 19;
+  if (!options.forms.dates.empty() || has_timestamp(columns)) return {};
+  for (const SurveyedColumn& column : columns)
+    if (column.type == TypeKind::bigint && !column.is_chosen && names_time(column.name) &&
+        (has_digits(column, kMicrosecondsDigits) || has_digits(column, kNanosecondsDigits)))
+      return "column " + column.name +
+             " is a number, which charts and InfluxQL cannot read as a time; add --date-format %s%f to make it a "
+             "timestamp";
+  return {};
+}
+
+std::string note_on_time(const Survey& survey, const KeyParts& key, const FileOptions& options, bool is_named_key) {
+  const Columns& columns = survey.columns;
+  if (const auto time = time_of(columns, key); time && !is_named_key) {
+    const std::string advice = advice_on_time_of_day(columns, columns[*time], options);
+    return advice.empty() ? "" : "the table's times are whole days; " + advice + " with a new table";
+  }
+  const std::string none = "the table has no time";
+  const auto timestamp = std::ranges::find(columns, TypeKind::timestamp, &SurveyedColumn::type);
+  if (timestamp != columns.end())
+    return timestamp->is_complete() || is_named_key
+               ? ""
+               : none + " in its key, so it cannot be charted: column " + timestamp->name + " is empty in some rows";
+  std::string advice = note_on_fine_time(columns, options);
+  if (advice.empty()) advice = advice_on_missing_time(survey, options);
+  if (advice.empty())
+    return none +
+           ", so it cannot be charted; if the file has one, name it with --type COLUMN=timestamp or --join-time, and a "
+           "new table";
+  return none + ", so it cannot be charted. For a new table: " + advice;
+}
+
 }  // namespace ringlet::cli

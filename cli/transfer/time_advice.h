@@ -8,7 +8,7 @@
 #include <span>
 #include <string>
 
-#include "cli/transfer/file_survey.h"
+#include "cli/transfer/sample_keys.h"
 
 namespace ringlet::cli {
 
@@ -22,5 +22,10 @@ std::string flags_to_join(const SurveyedColumn& date, const SurveyedColumn& cloc
 // Empty unless `date` holds days, and another column is likely to hold their times of day.
 std::string advice_on_time_of_day(std::span<const SurveyedColumn> columns, const SurveyedColumn& date,
                                   const FileOptions& options);
+
+// The CSV of /query has such a time. Empty if there is none, or if the table has a timestamp.
+std::string note_on_fine_time(const Columns& columns, const FileOptions& options);
+// Empty unless the table has no time, or the file seems to have a time of day that the table's time lacks.
+std::string note_on_time(const Survey& survey, const KeyParts& key, const FileOptions& options, bool is_named_key);
 
 }  // namespace ringlet::cli

@@ -3,9 +3,13 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
+#include <span>
 #include <string_view>
+#include <vector>
 
 #include "cli/transfer/column_types.h"
+#include "cli/transfer/split_time.h"
 #include "core/base/ascii.h"
 #include "core/base/blanks.h"
 
@@ -47,6 +51,58 @@ std::string_view unit_in(std::string_view text) {
   return is_known && (before.empty() || before == "\u2212") ? after : "";
 }
 
+// What is the same for all columns of a file.
+struct UnitSurvey {
+  std::vector<std::string> units;  // by column
+  KeyParts labels;                 // those without a unit
+  size_t time = 0;
+  std::optional<size_t> hour;  // a number that may be the hour of that time
+  bool has_number = false;     // apart from that one and from IDs
+};
+
+UnitSurvey survey_units(const Columns& columns, size_t time) {
+  UnitSurvey survey{.time = time};
+  for (size_t i = 0; i < columns.size(); ++i) {
+    const SurveyedColumn& column = columns[i];
+    survey.units.push_back(unit_of(column));
+    if (can_name_series(column) && survey.units.back().empty() && !is_row_number(columns, i))
+      survey.labels.push_back({i});
+    if (!is_number(column.type) || names_identifier(column.name)) continue;
+    if (i == time + 1 && column.all(is_hour_text) && columns[time].all(is_day_text))
+      survey.hour = i;
+    else
+      survey.has_number = true;
+  }
+  return survey;
+}
+
+// A depth such as 10 cm may name a series. It then fills a grid with the times, or has a few values beside another reading.
+bool is_reading_with_unit(const Columns& columns, size_t i, const UnitSurvey& survey) {
+  constexpr size_t kLabelValuesMax = 8;
+  const std::string& unit = survey.units[i];
+  if (unit.empty()) return false;
+  const bool has_other_reading =
+      survey.has_number || survey.hour > i ||
+      std::ranges::any_of(std::span(survey.units).subspan(i + 1), [](const std::string& one) { return !one.empty(); });
+  const size_t rows = columns[i].values.size();
+  const auto count_with_it = [&](KeyParts key) {
+    key.push_back({i});
+    return rows - count_replaced(columns, key);
+  };
+  KeyParts key = survey.labels;
+  key.push_back({survey.time});
+  const size_t points = rows - count_replaced(columns, key), told_apart = count_with_it(key);
+  key.pop_back();
+  const size_t series = rows - count_replaced(columns, key), values = count_with_it(key);
+  const bool is_before_time = i < survey.time, is_of_reading = unit.contains('%') || unit.contains("°");
+  const bool fills_grid =
+      2 * values <= rows && values * points <= 2 * told_apart * series && 4 * told_apart >= 5 * points;
+  if (fills_grid && (has_other_reading || is_before_time)) return false;
+  if (has_other_reading && !is_of_reading && values <= kLabelValuesMax * series && 4 * values <= rows) return false;
+  if (values == series) return !is_before_time && (is_of_reading || !has_other_reading);
+  return !is_before_time || is_of_reading || !has_other_reading || 2 * values > rows;
+}
+
 }  // namespace
 
 std::string unit_of(const SurveyedColumn& sample) {
@@ -61,6 +117,30 @@ std::string unit_of(const SurveyedColumn& sample) {
     if (first.empty()) first = unit;
   }
   return 2 * with_unit > present ? std::string(first) : "";
+}
+
+void keep_readings_with_units_out(Columns& columns, size_t time) {
+  const UnitSurvey survey = survey_units(columns, time);
+  for (size_t i = 0; i < columns.size(); ++i)
+    if (is_reading_with_unit(columns, i, survey)) columns[i].key_use = KeyUse::never;
+}
+
+std::string note_on_unit(const Columns& columns, size_t i, const KeyParts& key, bool is_named_key) {
+  const std::string unit = unit_of(columns[i]);
+  if (unit.empty()) return {};
+  const std::string name = "column " + columns[i].name, has_unit = "its values have the unit " + quoted_excerpt(unit);
+  if (!is_in(key, {i}))
+    return name + " is text, because " + has_unit +
+           "; to chart or sum them, remove the unit from the file and import it into a new table";
+  if (is_named_key || !time_of(columns, key)) return {};
+  KeyParts others = key;
+  std::erase(others, KeyPart{i});
+  const KeyParts labels(key.begin(), key.end() - 1), other_labels(others.begin(), others.end() - 1);
+  if (count_replaced(columns, others) > count_replaced(columns, key) ||
+      count_replaced(columns, other_labels) == count_replaced(columns, labels))
+    return {};
+  return name + " names the series, although " + has_unit +
+         "; if they are readings, remove the unit from the file and import it into a new table";
 }
 
 }  // namespace ringlet::cli

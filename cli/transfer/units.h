@@ -3,11 +3,15 @@
 
 #include <string>
 
-#include "cli/transfer/file_survey.h"
+#include "cli/transfer/sample_keys.h"
 
 namespace ringlet::cli {
 
 // That of the first value. Empty unless the column is text, and most of its sample is numbers with a unit.
 std::string unit_of(const SurveyedColumn& sample);
+
+void keep_readings_with_units_out(Columns& columns, size_t time);
+// Empty unless the column has a unit. A label gets no note if the sample needs it, or if it follows from the other labels.
+std::string note_on_unit(const Columns& columns, size_t i, const KeyParts& key, bool is_named_key);
 
 }  // namespace ringlet::cli

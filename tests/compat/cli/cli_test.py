@@ -23,7 +23,6 @@ import hints_test  # noqa: E402, F401
 import log_test  # noqa: E402, F401
 import report_test  # noqa: E402, F401
 import loggers_test  # noqa: E402, F401
-import proposals_test  # noqa: E402, F401
 import retention_test  # noqa: E402, F401
 import saved_files_test  # noqa: E402, F401
 import service_test  # noqa: E402, F401

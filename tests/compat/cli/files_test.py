@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+import proposals_test  # noqa: E402, F401  its tests run with these
 import read_only_test  # noqa: E402, F401  its test runs with these
 from suite import BINARY, HOST, PORT, Folder, done, refused, ringlet, test  # noqa: E402
 

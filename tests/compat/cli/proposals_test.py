@@ -106,7 +106,7 @@ def error_responses_create_nothing() -> None:
                      {"timestamp": "2026-02-01T08:00:00.000+00:00", "status": 500, "error": "Internal Server Error", "path": "/api"},
                      {"Note": "Thank you for using our API!"}, {"Information": "The key is invalid."}):
         misread(json.dumps(response), "error message", "--key")
-    misread("version https://git-lfs.github.com/spec/v1\noid sha256:abcd\nsize 1234\n", "Git LFS pointer")
+    misread("version https://git-lfs.example.com/spec/v1\noid sha256:abcd\nsize 1234\n", "Git LFS pointer")
     for number, record in enumerate(({"id": "a", "timestamp": "2026-02-01", "status": 500, "message": "ok", "temp": 3},
                                      {"type": "book", "title": "Emma", "status": 1}, {"name": "Ada King Lovelace"})):
         done(load(f"cli_responses.t{number}", json.dumps(record)))
