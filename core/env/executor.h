@@ -2,7 +2,7 @@
 // The simulator's executors share one real thread and one virtual clock.
 //
 // Always holds
-//   - handles posted by one thread run in the order they were posted
+//   - handles posted by one thread run in the order they were posted. Long work that has given way may be overtaken, but never starves
 //   - nothing runs inside post(): only the executor's own thread resumes a handle
 //   - timers belong to the executor's thread: start and cancel them there only
 #pragma once
@@ -23,7 +23,10 @@ class Executor {
   virtual void post(std::coroutine_handle<> next) = 0;  // from any thread
   virtual TimerId start_timer(Instant when, std::coroutine_handle<> next) = 0;
   virtual bool cancel_timer(TimerId id) = 0;  // false: it has fired, or was cancelled
-  virtual bool yield_due() const = 0;         // the current turn has run long enough that others should get theirs
+  virtual bool yield_due() const = 0;         // the running task has used up a slice of long work
+  // A shard tells short work from long work, with these two. Other executors have one queue.
+  virtual bool turn_is_over() const { return yield_due(); }  // the tasks of this turn together have run long enough
+  virtual void post_long(std::coroutine_handle<> next) { post(next); }  // on the executor's own thread
 
   static Executor* current();  // the executor this thread is running; null outside of one
   bool is_current() const { return current() == this; }
@@ -48,11 +51,31 @@ class Executor {
     };
     return Awaiter{*this};
   }
-  // Long loops call this once a step; it costs a clock look now and then.
+  // co_await executor.give_way(): continue as long work, behind the short work that is queued or arrives meanwhile.
+  auto give_way() {
+    struct Awaiter {
+      Executor& to;
+      bool await_ready() const { return false; }
+      void await_suspend(std::coroutine_handle<> h) const { to.post_long(h); }
+      void await_resume() const {}
+    };
+    return Awaiter{*this};
+  }
+  // Scans and other long work call this every 20 microseconds or so. It reads the clock, and gives way at the end of a slice.
   auto yield_if_due() {
     struct Awaiter {
       Executor& to;
       bool await_ready() const { return !to.yield_due(); }
+      void await_suspend(std::coroutine_handle<> h) const { to.post_long(h); }
+      void await_resume() const {}
+    };
+    return Awaiter{*this};
+  }
+  // For loops over clients' writes, which stay short work and lose their batching in small slices.
+  auto yield_after_turn() {
+    struct Awaiter {
+      Executor& to;
+      bool await_ready() const { return !to.turn_is_over(); }
       void await_suspend(std::coroutine_handle<> h) const { to.post(h); }
       void await_resume() const {}
     };

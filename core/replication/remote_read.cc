@@ -14,6 +14,7 @@ namespace ringlet {
 namespace {
 
 constexpr size_t kPageBytes = 128u << 10;  // about the most that one hop fetches
+constexpr uint32_t kRowsPerStep = 32;
 
 // The runs (core/storage/stream/row_run.h) that travel with a page, as copies of their blocks. Each follows a row of the page. What the
 // reader does not take as a run, it gets row by row.
@@ -146,6 +147,7 @@ class RemoteStream final : public FragmentStream {
       rows += fragment.kind == Fragment::Kind::row ? 1 : 0;
       const bool wants_run = runs_wanted_at_ && fragment.kind == Fragment::Kind::row;
       if (RowRun run; wants_run && read_->stream().take_run({.now = *runs_wanted_at_}, run)) runs_.add(rows, run);
+      if (fragment.kind == Fragment::Kind::row && rows % kRowsPerStep == 0) co_await shard.executor.yield_if_due();
     }
     rows_wanted_ = std::min(rows_wanted_ * 2, 1024u);
     reader_.open(page_);

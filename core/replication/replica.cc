@@ -21,6 +21,7 @@ Task<Result<FragmentPage>> read_rows(Engine& engine, const ReadCommand& command,
 }
 
 Task<Result<ReplicaPage>> take_page(FragmentStream& stream, uint32_t rows_max, const RequestContext& context) {
+  constexpr uint32_t kRowsPerStep = 32;
   ReplicaPage page;
   uint32_t rows = 0;
   for (Fragment fragment;;) {
@@ -37,6 +38,7 @@ Task<Result<ReplicaPage>> take_page(FragmentStream& stream, uint32_t rows_max, c
       co_return fail(Errc::tombstones, "the tombstones between two rows exceed the size limit of a response");
     rows += is_row ? 1 : 0;
     if (is_row && (rows >= rows_max || page.fragments.bytes() >= kPeerPageBytes)) break;
+    if (is_row && rows % kRowsPerStep == 0) co_await Executor::current()->yield_if_due();
   }
   page.end = end_of(page.fragments);
   co_return page;

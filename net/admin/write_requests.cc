@@ -156,7 +156,7 @@ Task<Response> write(const Call& call, const Identity& who, Node& node, ReadPace
       const auto ended = co_await body.read(text);
       if (!ended) co_return broken_body(ended.error(), lines.stored());
       is_last = *ended;
-      co_await Executor::current()->yield_if_due();
+      co_await Executor::current()->yield_after_turn();
     } while (!is_last && text.size() < kSliceBytesMax && (text.size() < kUnchargedBytes || memory.grow_to(charge())));
     may_wait &= is_last && text.size() <= kUnchargedBytes;
     co_await ingest.shared_syncs().take_turn(writer.protocol, may_wait);

@@ -291,7 +291,7 @@ Task<Status> Session::take_frames() {
       reads_large_request_ = false;
       large_memory_.release();
     }
-    if ((++frames_ & 15) == 0 && executor.yield_due()) {
+    if ((++frames_ & 15) == 0 && executor.turn_is_over()) {
       send_now();
       co_await executor.yield();
     }

@@ -7,7 +7,8 @@
 
 namespace ringlet::wire {
 
-constexpr size_t kWarningsMax = 100;  // a batch may have one for each of its rows
+constexpr size_t kWarningsMax = 100;       // a batch may have one for each of its rows
+constexpr size_t kSentAtOnce = 64u << 10;  // of a large response, so that sending it is long work in slices
 
 void Session::answer(const RequestInFlight& request, QueryResult result) {
   ResponseHead with_warnings = ResponseHead{version_, Opcode::result, request.header.stream};
@@ -198,7 +199,7 @@ Task<void> Session::send_rest() {
   for (;;) {
     writer_.flush();
     if (out_.empty()) break;
-    const auto taken = stream_->try_write(BytesView(out_).substr(sent_));
+    const auto taken = stream_->try_write(BytesView(out_).substr(sent_, kSentAtOnce));
     if (!taken) {
       drop_answers();
       break;
@@ -212,6 +213,11 @@ Task<void> Session::send_rest() {
     drop_sent();
     if (*taken > 0) note_room();
     count_answers();
+    if (*taken == kSentAtOnce) {
+      taking_.clear();
+      co_await Executor::current()->yield_if_due();
+      continue;
+    }
     if (*taken > 0 || !taking_.is_set()) {
       taking_.set(host_.env.clock.now() + seconds(kAnswerSecondsMax));
       note_progress();
@@ -220,6 +226,7 @@ Task<void> Session::send_rest() {
       drop_answers();
       break;
     }
+    co_await Executor::current()->yield_if_due();
   }
   sending_ = false;
   note_room();

@@ -1,5 +1,6 @@
 // The loop: run what is ready, poll, look at the sockets, and sleep when nothing has happened for a while.
 #include "net/loop/loop_executor.h"
+#include "core/base/must.h"
 
 #include <sched.h>
 
@@ -9,7 +10,7 @@
 namespace ringlet {
 namespace {
 
-constexpr Duration kTurn = micros(500);       // a handle that ran this long should yield
+constexpr Duration kTurn = micros(500);       // after this, loops over requests let the others run
 constexpr unsigned kTurnsWithoutSockets = 4;  // under load, look at the sockets only every so many turns
 
 bool has_processors_to_spare() {
@@ -37,7 +38,18 @@ void LoopExecutor::add_poller(Poller& poller) {
   sockets_.add_poller(poller.fd());
 }
 
-bool LoopExecutor::yield_due() const { return clock_.now() - turn_started_ > kTurn; }
+bool LoopExecutor::turn_is_over() const { return clock_.now() - turn_started_ > kTurn; }
+
+bool LoopExecutor::yield_due() const {
+  const Instant now = clock_.now();
+  if (slice_ends_ == kNever) slice_ends_ = now + share_.first_slice(now);
+  return now >= slice_ends_;
+}
+
+void LoopExecutor::post_long(std::coroutine_handle<> next) {
+  MUST(is_current());
+  long_.push_back(next);
+}
 
 void LoopExecutor::post(std::coroutine_handle<> next) {
   if (is_current()) {
@@ -56,8 +68,10 @@ void LoopExecutor::stop() {
 void LoopExecutor::run() {
   const Running running(this);
   while (true) {
+    while (!long_.empty()) turn_beside_long_work();
     const bool worked = turn();
     if (worked && std::exchange(polls_since_, kNever) != kNever) backoff_.found_work();
+    if (!long_.empty()) continue;
     if (!ready_.empty() && ++turns_without_sockets_ < kTurnsWithoutSockets) continue;
     turns_without_sockets_ = 0;
     if (!ready_.empty()) {
@@ -80,13 +94,36 @@ bool LoopExecutor::turn() {
   return worked;
 }
 
+// The sockets are checked before every slice that is not owed, so a request waits for one slice at most.
+void LoopExecutor::turn_beside_long_work() {
+  if (ready_.empty() || ++turns_without_sockets_ >= kTurnsWithoutSockets) {
+    turns_without_sockets_ = 0;
+    sockets_.look(0);
+  }
+  if (!turn()) return share_.record_free_slice(run_slice());
+  share_.record_short_work(turn_started_, clock_.now());
+  while (!long_.empty() && share_.owes_a_slice()) share_.record_owed_slice(run_slice());
+}
+
+Duration LoopExecutor::run_slice() {
+  const Instant begin = turn_started_ = clock_.now();
+  const std::coroutine_handle<> handle = long_.front();
+  long_.pop_front();
+  slice_ends_ = begin + share_.slice(begin);
+  handle.resume();
+  return clock_.now() - begin;
+}
+
 bool LoopExecutor::run_ready() {
   posted_.take_all([this](std::coroutine_handle<> handle) { ready_.push_back(handle); });
   if (timers_.next() <= turn_started_) {
     while (const auto due = timers_.pop_due(turn_started_)) ready_.push_back(due);
   }
   running_.swap(ready_);
-  for (const std::coroutine_handle<> handle : running_) handle.resume();
+  for (const std::coroutine_handle<> handle : running_) {
+    slice_ends_ = kNever;
+    handle.resume();
+  }
   const bool worked = !running_.empty();
   running_.clear();
   return worked;

@@ -60,7 +60,7 @@ Task<bool> Receiver::read_more() {
     hurry();
   if (!is_storing_ && !queued_.messages.empty()) storing_.spawn(store_queued());
   co_await send();
-  co_await Executor::current()->yield_if_due();
+  co_await Executor::current()->yield_after_turn();
   while ((is_storing_ && (queued_.messages.size() >= kQueuedMessagesMax || queued_.bytes >= kQueuedBytesMax ||
                           (!queued_.messages.empty() && memory.short_of(kReadBytes)))) ||
          (is_sending_ && output_.size() >= kReadBytes))

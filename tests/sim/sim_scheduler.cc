@@ -8,7 +8,14 @@ void SimScheduler::make_ready(SimExecutor& executor, std::coroutine_handle<> nex
   if (now_ < executor.paused_until_) return void(executor.start_timer(executor.paused_until_, next));
   if (executor.ready_.empty())
     ready_.insert(std::ranges::lower_bound(ready_, executor.number_, {}, &SimExecutor::number_), &executor);
-  executor.ready_.push_back(next);
+  executor.ready_.push_back({next});
+}
+
+// As on a shard, long work is overtaken by tasks that are posted later, but only for a while.
+void SimExecutor::post_long(std::coroutine_handle<> next) {
+  constexpr int kTurnsGivenWay = 3;
+  post(next);
+  if (!ready_.empty() && ready_.back().next == next) ready_.back().gives_way = kTurnsGivenWay;
 }
 
 void SimScheduler::fire_due() {
@@ -33,7 +40,9 @@ bool SimScheduler::step() {
   }
   const auto chosen = ready_.begin() + static_cast<std::ptrdiff_t>(rng_.below(ready_.size()));
   SimExecutor& executor = **chosen;
-  const std::coroutine_handle<> next = executor.ready_.front();
+  for (auto& queue = executor.ready_; queue.front().gives_way > 0; queue.pop_front())
+    queue.push_back({queue.front().next, queue.front().gives_way - 1});
+  const std::coroutine_handle<> next = executor.ready_.front().next;
   executor.ready_.pop_front();
   if (executor.ready_.empty()) ready_.erase(chosen);
   ++steps_;

@@ -65,6 +65,7 @@ class SimExecutor final : public Executor {
     else
       start_timer(scheduler_.now() + starved_, next);
   }
+  void post_long(std::coroutine_handle<> next) override;
   // As on a host whose processors others keep busy: whatever is posted waits so long.
   void starve(Duration each) { starved_ = each; }
   // As a stopped process: nothing that is posted or falls due runs before that time.
@@ -92,7 +93,11 @@ class SimExecutor final : public Executor {
   SimScheduler& scheduler_;
   const std::string name_;
   const uint64_t number_ = scheduler_.constructed_++;
-  std::deque<std::coroutine_handle<>> ready_;
+  struct Ready {
+    std::coroutine_handle<> next;
+    int gives_way = 0;  // how often it still goes to the back of the queue
+  };
+  std::deque<Ready> ready_;
   TimerHeap timers_;
   Duration starved_{};
   Instant paused_until_{};

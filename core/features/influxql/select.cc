@@ -280,7 +280,7 @@ Task<Result<bool>> Selection::take(Values rows) {
     if (execution_.filled_windows > kFilledWindows.most) co_return exceeded(kFilledWindows);
     CO_TRY_STATUS(memory_.set(evaluation_->bytes() + batch_.bytes()));
     if (Executor::current()->yield_due()) {
-      co_await Executor::current()->yield();
+      co_await Executor::current()->give_way();
       CO_TRY_STATUS(execution_.context.check());
     }
     if (batch_.values.empty()) break;

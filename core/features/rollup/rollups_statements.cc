@@ -62,7 +62,7 @@ Task<Result<Rollups::Page>> Rollups::execute(const std::string& text, QueryOptio
   options.consistency = of_log || node_.is_alone() ? Consistency::one : Consistency::local_quorum;
   options.own_record = true;
   options.page_size = kPageRows;
-  co_await Executor::current()->yield();  // clients first
+  co_await Executor::current()->give_way();
   CO_TRY(QueryResult answer, co_await node_.processor(ShardId{0}).query(text, options, client, context));
   Page found;
   auto* rows = std::get_if<RowsResult>(&answer.body);

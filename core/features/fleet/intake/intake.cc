@@ -97,7 +97,7 @@ class BlockRun {
   Task<void> write_batches(BlockGatherer& readings) {
     while (next_ < answers_.size()) {
       const size_t index = next_++;
-      co_await Executor::current()->yield_if_due();
+      co_await Executor::current()->yield_after_turn();
       BatchRequest request = take_request(index);
       request.blocks = &readings;
       if (auto done = co_await processor_.batch(request, call_.client, call_.context); !done)

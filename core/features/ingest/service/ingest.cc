@@ -161,7 +161,7 @@ Task<Status> Ingest::store(PointSource& source, const Writer& writer, Status* po
   Status stored;
   while (stored && source.bytes_left() > 0) {
     stored = co_await store_batch(source, writer, refusals, postponed);
-    co_await Executor::current()->yield_if_due();
+    co_await Executor::current()->yield_after_turn();
   }
   if (!stored) ++counts_[static_cast<size_t>(writer.protocol)].failures;
   storing_.leave();

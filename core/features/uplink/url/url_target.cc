@@ -279,7 +279,7 @@ Task<Status> UrlTarget::encode_points(Exchange& exchange) {
   size_t room = kUrlBodyBytesMax;
   const Instant read_until = clock_.now() + kUrlTurn;
   for (std::span unread(exchange.partitions); !unread.empty() && room > 0 && clock_.now() <= read_until;) {
-    if (Executor::current()->yield_due()) co_await Executor::current()->yield();
+    co_await Executor::current()->yield_if_due();
     if (is_stopped_) co_return fail(Errc::cancelled, "the uplink is stopping");
     const Result<size_t> read = co_await current_.read(unread, room);
     if (!read) co_return back_off({Errc::unavailable, "the table cannot be read here: " + read.error().detail}, {});
