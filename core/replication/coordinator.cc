@@ -281,6 +281,7 @@ Coordinator::RowRead Coordinator::read_row(TableId table, Token token, const Rea
     const bool own_copy_does =
         (level == Consistency::one || level == Consistency::local_one) &&
         replicas_->view().is_owner(*placement, token) && !is_own_disk_stalled(replicas_->context()) &&
+        !replicas_->warm_up().spares_this_node(*placement, token) &&
         !(is_data_set(table) && nodes_left_out(*replicas_->table(table), placement->ring()).any());
     if (!own_copy_does) {
       if (!replicas_->peer_reads().fetch(placement, table, range, level, waiter)) return {};

@@ -8,6 +8,7 @@
 #include "core/base/ring_limits.h"
 #include "core/catalog/data_set_note.h"
 #include "core/data/data_set.h"
+#include "core/data/keys.h"
 #include "core/replication/page_digest.h"
 #include "core/replication/page_merge.h"
 #include "core/replication/repair/copy_writes.h"
@@ -27,6 +28,7 @@ struct Round {
   std::vector<ReplicaPage> pages{};  // and which
   std::vector<PageDigest> digests{};
   size_t failures = 0;
+  NodeSet asked{};
   NodeSet gapped{};           // they refused because they may lack rows
   bool outdated = false;      // a replica knows a newer ring, or this node does by now
   bool is_too_large = false;  // a page, for the memory that the caller has
@@ -43,6 +45,7 @@ Task<void> ask_one(Replicas& replicas, RoundRef round, NodeIndex from, bool dige
   if (digest) for_digest.emplace(round->command).digest = true;
   const PageCommand& command = digest ? *for_digest : round->command;
   round->quorum.asked(from);
+  round->asked.set(from.raw);
   Result<ReplicaAnswer> answer = PageDigest{};
   if (replicas.view().is_current(*round->placement))
     answer = co_await replicas.read(round->placement->ring().node(from), command, round->deadline);
@@ -90,8 +93,8 @@ Task<void> ask(Replicas& replicas, RoundRef round, std::vector<NodeIndex> order,
 
 // Whose answer counts; the `slow` ones last. Who is no owner yet comes behind those that answer: it would be sent all that it lacks.
 std::vector<NodeIndex> in_order(const Replicas& replicas, const Round& round, std::span<const NodeIndex> nodes,
-                                std::span<const NodeIndex> joining, const NodeSet& slow) {
-  std::vector<NodeIndex> order = replicas.in_order(round.placement->ring(), nodes);
+                                std::span<const NodeIndex> joining, const NodeSet& slow, const NodeSet& cold) {
+  std::vector<NodeIndex> order = replicas.in_order(round.placement->ring(), nodes, cold);
   std::erase_if(order, [&](NodeIndex node) { return !round.quorum.counts(node); });
   const auto answers = [&](NodeIndex node) {
     return !replicas.health().is_silent(round.placement->ring().node(node).id);
@@ -352,6 +355,9 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
     if (excused) quorum.answered(*excused);
     return quorum;
   };
+  NodeSet cold;
+  if (command.range.one_partition && command.traffic == Traffic::data)
+    cold = replicas.warm_up().spared(*placement, token_of_prefix(command.range.first_prefix));
   bool digests = true;
   NodeSet late;                // with their repair
   NodeSet unwritable;          // asked no more, where the others are enough
@@ -378,7 +384,9 @@ Task<Result<ReplicaPage>> read_quorum_page(Replicas& replicas, PlacementRef plac
       round->last_resort[node.raw] = late[node.raw] || is_stalled(replicas.context(), placement->ring(), node);
     round->last_resort_after = Duration{kLastResortPatience.nanos << slow_rounds};
     const Timestamp horizon = replicas.horizon_of(command.table);
-    co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow), digests, patience);
+    co_await ask(replicas, round, in_order(replicas, *round, owners, joining, slow, cold), digests, patience);
+    if (rounds == 0 && cold.any() && replicas.view().is_current(*placement))
+      replicas.warm_up().warm(replicas.ring(), cold & ~round->asked, command.table, command.range, command.rows_max);
     if (round->quorum.verdict() != Quorum::Verdict::done) {
       if (round->gapped.none() || round->outdated || round->is_too_large || excused) co_return too_few(*round);
       if (may_read_despite_gaps(level, command, context))

@@ -17,15 +17,17 @@ Task<void> Replicas::stop() {
   co_await context_.background.join();
 }
 
-std::vector<NodeIndex> Replicas::in_order(const Ring& ring, std::span<const NodeIndex> nodes) const {
+std::vector<NodeIndex> Replicas::in_order(const Ring& ring, std::span<const NodeIndex> nodes,
+                                          const NodeSet& cold) const {
   std::vector<NodeIndex> order(nodes.begin(), nodes.end());
   NodeSet stalled;
   for (const NodeIndex index : nodes) stalled[index.raw] = is_stalled(context_, ring, index);
   const auto rank = [&](NodeIndex index) {
     const RingNode& node = ring.node(index);
     const bool is_full = is_self(node) ? member().space.full() : health().is_full(node.id);
-    const int distance = (health().is_silent(node.id) ? 16 : 0) + (is_full ? 8 : 0) + (stalled[index.raw] ? 4 : 0) +
-                         (node.data_center == data_center() ? 0 : 2) + (is_self(node) ? 0 : 1);
+    const int distance = (health().is_silent(node.id) ? 32 : 0) + (is_full ? 16 : 0) + (stalled[index.raw] ? 8 : 0) +
+                         (node.data_center == data_center() ? 0 : 4) + (cold[index.raw] ? 2 : 0) +
+                         (is_self(node) ? 0 : 1);
     return std::pair(distance, index);
   };
   std::ranges::sort(order, {}, rank);
@@ -67,6 +69,7 @@ Task<Result<ReplicaAnswer>> Replicas::read(const RingNode& from, const PageComma
     answer = co_await peers_.call<ReplicaPage, PageDigest>(
         from, with_trace(encode_read(view_.known(), command), command.trace), deadline, command.traffic);
     if (answer && command.traffic == Traffic::data) peers_.record_read_latency(now() - sent);
+    if (answer && command.range.one_partition) warm_up_.note_read(from.id);
   }
   if (!answer) co_return answer;
   const auto* page = std::get_if<ReplicaPage>(&*answer);

@@ -16,6 +16,7 @@
 #include "core/replication/rpc/peer_writes.h"
 #include "core/replication/rpc/replica_service.h"
 #include "core/replication/rules/quorum.h"
+#include "core/replication/warm_up.h"
 #include "core/time/resend.h"
 
 namespace ringlet {
@@ -28,7 +29,8 @@ class Replicas {
 
   // --- any replica ---
   // Sorts replicas by preference: this node, then its data centre. Stalled and full disks come after those, and silent peers last.
-  std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes) const;
+  // The `cold` ones come last within their data centre.
+  std::vector<NodeIndex> in_order(const Ring& ring, std::span<const NodeIndex> nodes, const NodeSet& cold = {}) const;
   ReplicatedRequest prepare(paxos::Request request, const Ring& ring) const;
   // One copy of a write that has its timestamps, outside any consistency level. The mutation is not changed.
   Task<Status> write(const RingNode& to, Mutation& mutation, Instant deadline, Traffic traffic);
@@ -51,6 +53,7 @@ class Replicas {
   ReplicationLoad& load() { return load_; }
   PeerReads& peer_reads() { return peer_reads_; }
   PeerWrites& peer_writes() { return peer_writes_; }
+  WarmUp& warm_up() { return warm_up_; }
   ResendOrder& resend_order() { return resend_order_; }
 
   // --- shorthands for what most callers need of the parts ---
@@ -82,6 +85,7 @@ class Replicas {
   ReplicationLoad load_{context_};
   PeerReads peer_reads_{*this};
   PeerWrites peer_writes_{*this};
+  WarmUp warm_up_{*this, context_, detector_};
   ResendOrder resend_order_;
 };
 

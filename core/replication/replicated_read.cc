@@ -5,6 +5,7 @@
 
 #include "core/base/ring_limits.h"
 #include "core/data/keys.h"
+#include "core/replication/index_sweep.h"
 #include "core/replication/paxos/paxos_turns.h"
 #include "core/replication/paxos/serial_scan.h"
 #include "core/replication/quorum_page.h"
@@ -52,6 +53,7 @@ class ReplicatedStream final : public FragmentStream {
     // Each replica may hold the newest value of another column: a row that meets all conditions on none of them alone has to be found.
     if (placement_ && range_.values.size() > 1 && replicas_needed(level, placement_->factors().total) > 1)
       range_.values.resize(1);
+    sweeps_ = placement_ && !range_.values.empty() && !range_.one_partition && !is_serial(level);
   }
 
   Result<Step> next(Fragment& out) override {
@@ -87,8 +89,12 @@ class ReplicatedStream final : public FragmentStream {
       Part part = placement_ ? first_part(*placement_, range_) : Part{};
       PageCommand command{table_, range_, rows_wanted_};
       if (placement_) command.trace = traced_session(replicas_, &context);
-      if (!part.next_prefix.empty()) command.range.last_prefix = part.next_prefix;
       CO_TRY_STATUS(co_await permit_.acquire(command, context.deadline, &context));
+      if (sweeps_ && !part.next_prefix.empty() && !reads_by_part_) {
+        if (co_await sweep(part, std::move(command), context)) break;
+        continue;
+      }
+      if (!part.next_prefix.empty()) command.range.last_prefix = part.next_prefix;
       auto page = co_await read_page(part, command, context);
       if (page) {
         page_ = *std::move(page);
@@ -124,6 +130,24 @@ class ReplicatedStream final : public FragmentStream {
     return scan_serial_page(replicas_, placement_, part.nodes, level_, command, context, part.next_prefix);
   }
 
+  // False: the sweep gave no rows, and the current part has to be read by itself.
+  Task<bool> sweep(const Part& part, PageCommand command, const RequestContext& context) {
+    ++command.rows_max;  // a page's last partition may be incomplete, and is not used
+    auto swept = co_await sweep_indexes(replicas_, placement_, level_, command, context);
+    if (!swept) co_return sweeps_ = false;
+    permit_.record(command, swept->fragments.bytes());
+    page_.fragments = std::move(swept->fragments);
+    at_end_ = swept->next_prefix.empty();
+    if (at_end_) co_return true;
+    // Matches are so dense that a page ends within one part, and asking other nodes than its replicas is a waste.
+    if (swept->next_prefix < part.next_prefix && !swept->replicas_differ && rows_wanted_ == kRowsAtOnceMax)
+      sweeps_ = false;
+    if (swept->next_prefix != range_.first_prefix) range_.slices_of_first.reset();
+    range_.first_prefix = std::move(swept->next_prefix);
+    reads_by_part_ = swept->replicas_differ || page_.fragments.empty();
+    co_return !page_.fragments.empty();
+  }
+
   // Moves the range past the page. False: that was all of it.
   bool go_on(const Part& part) {
     if (page_.end) {
@@ -131,6 +155,7 @@ class ReplicatedStream final : public FragmentStream {
       if (range_.one_partition) return false;
     }
     if (part.next_prefix.empty()) return false;
+    reads_by_part_ = false;
     range_.first_prefix = part.next_prefix;
     range_.slices_of_first.reset();
     return true;
@@ -148,6 +173,7 @@ class ReplicatedStream final : public FragmentStream {
   PageReader reader_;
   Bytes prefix_;  // of the partition that next() is in
   bool begun_ = false, repeated_ = false, skipping_ = false, at_end_ = false;
+  bool sweeps_ = false, reads_by_part_ = false;  // by index_sweep.h; but not until the current part ends
 };
 
 class ReplicatedRead final : public CoordinatedRead {

@@ -1,5 +1,5 @@
 // A read of a range, page by page (quorum_page.h), each from whichever replicas answer. A range of tokens goes from one set of replicas
-// to the next.
+// to the next, unless it is searched by an index (index_sweep.h).
 #pragma once
 
 #include <memory>

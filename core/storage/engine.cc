@@ -221,6 +221,8 @@ uint64_t Engine::foreign_files() const {
   return count;
 }
 
+BlockCache::Counts Engine::cache_counts() const { return shard_->cache.counts(); }
+
 EngineCounts Engine::counts() const {
   EngineCounts counts = shard_->counts;
   counts.memtable_bytes = memtable_bytes();

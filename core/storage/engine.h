@@ -205,6 +205,7 @@ class Engine {
   std::shared_ptr<WriteObserver>& observer() { return observer_; }  // null unless an alert rule watches a table
 
   EngineCounts counts() const;
+  BlockCache::Counts cache_counts() const;
   std::vector<StorageTask> tasks() const;                  // long work on files that runs now
   const std::deque<FinishedTask>& finished_tasks() const;  // merges, oldest first
   std::map<TableId, TableCounts> table_counts() const;

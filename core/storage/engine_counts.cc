@@ -57,6 +57,7 @@ void add_up(EngineCounts& sum, const EngineCounts& one) {
   if (!one.flush_error.empty()) sum.flush_error = one.flush_error;
   sum.cache.hits += one.cache.hits;
   sum.cache.misses += one.cache.misses;
+  sum.cache.disk_reads += one.cache.disk_reads;
   sum.cache.bytes += one.cache.bytes;
   sum.cache.blocks += one.cache.blocks;
   sum.cache.capacity_bytes += one.cache.capacity_bytes;

@@ -71,6 +71,8 @@ class SimDisk final : public Disk {
   void clear_faults() { faults_.clear(); }
   void hang_until(Instant end) { hung_until_ = end; }  // no suspending call ends earlier; see SimWorld::hang_disk()
   void set_sync_time(Duration least) { sync_least_ = least; }  // of every suspending sync
+  void set_cached_percent(unsigned percent) { options_.cached_percent = percent; }
+  void set_read_time(Duration least) { read_least_ = least; }  // of every suspending read
   void set_capacity(uint64_t bytes) { options_.capacity_bytes = bytes; }
   void flip_bit(const std::string& path, uint64_t byte, unsigned bit);  // decay: of the medium, seen by reads at once
 
@@ -135,7 +137,7 @@ class SimDisk final : public Disk {
   uint64_t total_ = 0, fired_ = 0, life_ = 1;
   uint64_t failed_syncs_ = 0;
   Instant hung_until_{};
-  Duration sync_least_{};
+  Duration sync_least_{}, read_least_{};
   bool crashed_ = false, crash_due_ = false;
   const bool traced_;  // RINGLET_SIM_TRACE is set: each operation is told on stderr
 };

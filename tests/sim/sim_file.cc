@@ -39,7 +39,7 @@ Result<std::optional<size_t>> SimFile::read_cached(uint64_t offset, std::span<ch
 Task<Result<size_t>> SimFile::read(uint64_t offset, std::span<char> out) {
   CO_TRY(const Plan plan, begin(DiskOp::read));
   CO_TRY_STATUS(disk_.end(plan, path_));
-  co_await disk_.wait(disk_.options_.write_max, plan.stall);
+  co_await disk_.wait(disk_.options_.write_max, plan.stall, disk_.read_least_);
   if (disk_.dead(life_)) co_return disk_.lost_power(path_);
   co_return copy_out(offset, out);
 }

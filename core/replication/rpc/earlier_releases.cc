@@ -50,6 +50,8 @@ bool all_fold_series(const ShardContext& context) { return context.member.catalo
 
 bool all_test_fields(const ShardContext& context) { return context.member.catalog.format() >= FormatVersion{5}; }
 
+bool all_report_heat(const ShardContext& context) { return context.member.catalog.format() >= FormatVersion{5}; }
+
 bool all_take_blocks(const ShardContext& context) { return context.member.catalog.format() >= FormatVersion{3}; }
 
 bool all_send_status(FormatVersion active) { return active >= FormatVersion{3}; }

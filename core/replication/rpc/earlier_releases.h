@@ -37,6 +37,7 @@ Bytes version4_reply(const KnownVersions& known, const paxos::Request& step, con
 bool all_send_status(FormatVersion active);         // in their check-ins, with their generation and their version
 bool all_fold_series(const ShardContext& context);  // otherwise peers are asked for rows
 bool all_test_fields(const ShardContext& context);  // in such a fold; likewise
+bool all_report_heat(const ShardContext& context);  // of their caches; otherwise a cold node spares only itself
 bool all_take_blocks(const ShardContext& context);  // otherwise readings travel as mutations
 
 GenerationList generations_for_greeting(const ShardContext& context);  // empty if no member needs them

@@ -48,7 +48,7 @@ Greeting make_greeting(const ShardContext& context, const Ring& ring) {
 }
 
 Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId sender, Greeting greeting,
-                            RingVersion sender_ring) {
+                            RingVersion sender_ring, CacheHeat heat) {
   RingMember& member = context.member;
   if (!greeting.address.empty() || sender_ring == view.known().ring)
     co_await member.places.heard(sender, std::move(greeting.address));
@@ -62,7 +62,8 @@ Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId
                             .is_full = member.space.full(),
                             .disk = member.own_disk,
                             .holds_old_writes = member.holds_old_writes(view.known().ring),
-                            .pace = member.catalog.format() >= kPaceFormat ? member.disk_timer.pace() : DiskPace{}});
+                            .pace = member.catalog.format() >= kPaceFormat ? member.disk_timer.pace() : DiskPace{},
+                            .heat = all_report_heat(context) ? heat : CacheHeat{}});
 }
 
 PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
@@ -74,6 +75,7 @@ PeerReport apply_welcome(ShardContext& context, const Welcome& welcome) {
       .serves_clients = welcome.serves_clients,
       .holds_old_writes = welcome.holds_old_writes,
       .pace = welcome.pace,
+      .heat = welcome.heat,
       .wall_offset_us = std::clamp<int64_t>(welcome.wall.raw, 0, INT64_MAX / 2) - context.now().nanos / 1000};
   record_peer_stamp(context, welcome.newest);
   record_peer_time(context, std::max(welcome.wall, welcome.newest));

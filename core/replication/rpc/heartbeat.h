@@ -11,7 +11,7 @@ Greeting make_greeting(const ShardContext& context, const Ring& ring);
 
 // On the receiver. Records the sender's address and generations, and returns the encoded Welcome.
 Task<Bytes> answer_greeting(ShardContext& context, const ShardView& view, NodeId sender, Greeting greeting,
-                            RingVersion sender_ring);
+                            RingVersion sender_ring, CacheHeat heat);
 
 // On the sender. Applies what concerns this node, and returns what the peer reports about itself.
 PeerReport apply_welcome(ShardContext& context, const Welcome& welcome);

@@ -46,7 +46,8 @@ enum class Kind : uint8_t {
 enum class AnswerTag : uint8_t { plain, with_rows, refused, send_alone };
 constexpr uint8_t kKeepsPromise = 1, kReadsRows = 2, kReadsStaticRow = 4;  // of a Paxos step
 constexpr uint8_t kPageReversed = 1, kMore = 2;                            // of a page
-constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16, kHasPace = 32;  // of a welcome
+constexpr uint8_t kClosedToClients = 1, kFull = 2, kDiskLevelShift = 2, kOldWrites = 16, kHasPace = 32,
+                  kHasHeat = 64;  // of a welcome
 constexpr size_t kAddressBytesMax = 300;
 
 // A code on the wire is its place here: frozen. Every conflict travels as stale_ring, and any other code that is not here as the first.
@@ -237,7 +238,7 @@ Result<Welcome> read_welcome(ByteReader& in) {
   const uint64_t thousandths = in.unsigned_vint();
   const bool has_flags = !in.done();
   const uint8_t flags = has_flags ? in.u8() : 0;
-  welcome.disk = static_cast<DiskLevel>((flags & ~(kOldWrites | kHasPace)) >> kDiskLevelShift);
+  welcome.disk = static_cast<DiskLevel>((flags & ~(kOldWrites | kHasPace | kHasHeat)) >> kDiskLevelShift);
   welcome.holds_old_writes = (flags & kOldWrites) != 0;
   const bool says_nothing = has_flags ? flags == 0 : thousandths == 0 && welcome.lacking.raw == 0;
   if (thousandths > 1000 || welcome.disk > DiskLevel::fail || says_nothing)
@@ -245,13 +246,19 @@ Result<Welcome> read_welcome(ByteReader& in) {
   welcome.serves_clients = (flags & kClosedToClients) == 0;
   welcome.is_full = (flags & kFull) != 0;
   welcome.thousandths = static_cast<uint16_t>(thousandths);
-  if ((flags & kHasPace) == 0) return welcome;
-  for (uint32_t* figure : {&welcome.pace.stall_ms, &welcome.pace.slow_sync_ms, &welcome.pace.long_pauses}) {
-    const uint64_t value = in.unsigned_vint();
-    if (value > UINT32_MAX) return bad_peer_message("invalid heartbeat reply");
-    *figure = static_cast<uint32_t>(value);
+  if ((flags & kHasPace) != 0) {
+    for (uint32_t* figure : {&welcome.pace.stall_ms, &welcome.pace.slow_sync_ms, &welcome.pace.long_pauses}) {
+      const uint64_t value = in.unsigned_vint();
+      if (value > UINT32_MAX) return bad_peer_message("invalid heartbeat reply");
+      *figure = static_cast<uint32_t>(value);
+    }
+    if (welcome.pace == DiskPace{}) return bad_peer_message("invalid heartbeat reply");
   }
-  if (welcome.pace == DiskPace{}) return bad_peer_message("invalid heartbeat reply");
+  if ((flags & kHasHeat) != 0) {
+    const uint64_t heat = in.unsigned_vint();
+    if (heat < 2 || heat / 2 > kPermille) return bad_peer_message("invalid heartbeat reply");
+    welcome.heat = {.miss_permille = static_cast<uint16_t>(heat / 2), .is_warming = heat % 2 == 1};
+  }
   return welcome;
 }
 
@@ -349,17 +356,18 @@ Bytes encode_welcome(const KnownVersions& known, Welcome welcome) {
   return message(Kind::welcome, known, [&](ByteWriter& out) {
     out.signed_vint(welcome.wall.raw);
     out.signed_vint(welcome.newest.raw);
-    const auto flags =
-        static_cast<uint8_t>((welcome.serves_clients ? 0 : kClosedToClients) | (welcome.is_full ? kFull : 0) |
-                             static_cast<uint8_t>(welcome.disk) << kDiskLevelShift |
-                             (welcome.holds_old_writes ? kOldWrites : 0) | (welcome.pace != DiskPace{} ? kHasPace : 0));
+    const auto flags = static_cast<uint8_t>(
+        (welcome.serves_clients ? 0 : kClosedToClients) | (welcome.is_full ? kFull : 0) |
+        static_cast<uint8_t>(welcome.disk) << kDiskLevelShift | (welcome.holds_old_writes ? kOldWrites : 0) |
+        (welcome.pace != DiskPace{} ? kHasPace : 0) | (welcome.heat.miss_permille != 0 ? kHasHeat : 0));
     if (welcome.lacking.raw == 0 && welcome.thousandths == 0 && flags == 0) return;
     out.signed_vint(welcome.lacking.raw);
     out.unsigned_vint(welcome.thousandths);
     if (flags != 0) out.u8(flags);
-    if ((flags & kHasPace) == 0) return;
-    for (const uint32_t figure : {welcome.pace.stall_ms, welcome.pace.slow_sync_ms, welcome.pace.long_pauses})
-      out.unsigned_vint(figure);
+    if ((flags & kHasPace) != 0)
+      for (const uint32_t figure : {welcome.pace.stall_ms, welcome.pace.slow_sync_ms, welcome.pace.long_pauses})
+        out.unsigned_vint(figure);
+    if ((flags & kHasHeat) != 0) out.unsigned_vint(2U * welcome.heat.miss_permille + (welcome.heat.is_warming ? 1 : 0));
   });
 }
 

@@ -20,7 +20,8 @@
 //   14 moved    sized HOST:PORT, [generations]: a greeting from another address than the ring has for its sender
 //   15 welcome  signed vint wall clock, signed vint newest timestamp that a clock has made, [signed vint generation that the
 //               greeting lacks, vint thousandths of a transfer, [u8 flags, not 0: bit 0 closed to clients, 1 its disk is full, 2-3 DiskLevel, 4 it holds old writes,
-//               5 (from format version 5 on) three vints follow, not all 0: those of a DiskPace];
+//               5 (from format version 5 on) three vints follow, not all 0: those of a DiskPace,
+//               6 (likewise) then a vint follows, from 2 to 2001: twice the permille of cache misses, plus 1 while it warms up];
 //               not all 0]: the answer to a greeting
 //   16 rows     up to 128 questions for single rows (row_questions.h)
 //   17 found    for each of them that could be answered at once: u8 its number from 0, sized fragments
@@ -54,6 +55,7 @@
 #include "core/env/disk_pace.h"
 #include "core/replication/paxos/paxos.h"
 #include "core/replication/replica_page.h"
+#include "core/replication/rules/cache_heat.h"
 #include "core/replication/rules/consistency.h"
 #include "core/replication/rules/disk_level.h"
 #include "core/storage/log/batch_record.h"
@@ -91,6 +93,7 @@ struct Welcome {
   DiskLevel disk = DiskLevel::fine;
   bool holds_old_writes = false;  // RingMember::holds_old_writes()
   DiskPace pace{};                // all zero before format version 5
+  CacheHeat heat{};               // likewise
 };
 struct Owing {};
 struct Late {

@@ -40,12 +40,13 @@ struct AwaitedRow final : RowWaiter {
 
 // nullopt: one peer does not meet the level. A peer of this data centre counts for every level. One that `has_batch` saves a message.
 std::optional<ReadRoute> choose_route(const Replicas& replicas, const Placement& placement, Token token,
-                                      Consistency level, const auto& has_batch) {
+                                      Consistency level, const NodeSet& cold, const auto& has_batch) {
   std::optional<NodeIndex> peer;
   bool with_own_copy = false;
   const auto [owners, joining] = placement.replicas_of(token);
   for (const NodeIndex index : owners) {
     const RingNode& node = placement.ring().node(index);
+    if (cold[index.raw]) continue;
     if (replicas.is_self(node))
       with_own_copy = true;
     else if ((!peer || (has_batch(index) && !has_batch(*peer))) && node.data_center == replicas.data_center() &&
@@ -199,7 +200,8 @@ void PeerReads::Batch::submit(PeerReads& all, RowRequest request, const TableId&
   Replicas& replicas = all.replicas_;
   const Token token = token_of_prefix(one_row.first_prefix);
   const auto has_batch = [&all](NodeIndex peer) { return all.batcher_->find(peer.raw) != nullptr; };
-  const auto route = choose_route(replicas, *request.placement, token, request.level, has_batch);
+  const NodeSet cold = replicas.warm_up().spared(*request.placement, token);
+  const auto route = choose_route(replicas, *request.placement, token, request.level, cold, has_batch);
   if (route && !is_data_set(table)) {  // some owners of a data set may not hold it
     const ShardId owner = replicas.context().shards.owner_of(token);
     if (route->with_own_copy && owner != replicas.context().home && !own_row)
@@ -209,7 +211,8 @@ void PeerReads::Batch::submit(PeerReads& all, RowRequest request, const TableId&
       batch = &all.batcher_->open(route->peer.raw);
       batch->begin(route->peer);
     }
-    if (batch->add(request, table, one_row, *route, own_row)) return;
+    if (batch->add(request, table, one_row, *route, own_row))
+      return replicas.warm_up().warm(replicas.ring(), cold, table, one_row, kRowAndEnd);
   }
   replicas.behind().spawn(
       read_unbatched(replicas, std::move(request), {table, one_row, kRowAndEnd}, replicas.now(), {}));

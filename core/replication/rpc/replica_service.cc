@@ -14,6 +14,7 @@
 #include "core/replication/peer_fence.h"
 #include "core/replication/remote_read.h"
 #include "core/replication/replica_trace.h"
+#include "core/replication/replicas.h"
 #include "core/replication/replicated_count.h"
 #include "core/replication/rpc/earlier_releases.h"
 #include "core/replication/rpc/heartbeat.h"
@@ -130,7 +131,8 @@ Task<Bytes> ReplicaService::respond(PeerRequest request) {
   // A heartbeat must not wait for the disk, so only its sender adopts horizons.
   if (auto* greeting = std::get_if<Greeting>(&message->body))
     co_return horizons_.add_to_reply(
-        retention, co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring));
+        retention, co_await answer_greeting(context_, view_, request.from, std::move(*greeting), sender.ring,
+                                            replicas_.warm_up().own_heat()));
 
   if (PeerFence& fence = *context_.member.fence; needs_earlier_writes(*message, request.traffic)) {
     if (!fence.is_verified_with(context_.home, request.from))

@@ -34,7 +34,9 @@ void PeerHealth::record_heartbeat(const NodeId& node, const std::optional<PeerRe
   peer.report_is_fresh = report.has_value();
   if (!report) return;
   if (peer.report.is_full) --full_count_;
+  if (peer.report.heat.is_warming) --warming_count_;
   peer.report = *report;
+  if (peer.report.heat.is_warming) ++warming_count_;
   if (peer.report.is_full) ++full_count_;
   MUST(full_count_ <= peers_.size());
 }

@@ -11,6 +11,7 @@
 
 #include "core/catalog/ring.h"
 #include "core/env/disk_pace.h"
+#include "core/replication/rules/cache_heat.h"
 #include "core/replication/rules/disk_level.h"
 
 namespace ringlet {
@@ -24,6 +25,7 @@ struct PeerReport {
   bool serves_clients = false;
   bool holds_old_writes = true;
   DiskPace pace{};
+  CacheHeat heat{};
   int64_t wall_offset_us =
       0;  // its wall clock minus this node's monotonic clock, which a step of this node's clock leaves valid
 };
@@ -55,6 +57,8 @@ class PeerHealth {
   bool is_silent(const NodeId& node) const { return silent_count_ > 0 && state(node).is_silent; }
   bool is_down(const NodeId& node) const { return silent_count_ > 0 && state(node).is_down(); }
   bool is_full(const NodeId& node) const { return full_count_ > 0 && state(node).report.is_full; }
+  bool has_warming_peer() const { return warming_count_ > 0; }
+  CacheHeat heat(const NodeId& node) const { return state(node).report.heat; }
   NodeSet alive(const Ring& ring) const { return silent_count_ > 0 ? ~down(ring) : NodeSet().set(); }
 
   std::vector<NodeId> silent() const;
@@ -72,7 +76,7 @@ class PeerHealth {
   NodeSet down(const Ring& ring) const;
 
   std::map<NodeId, PeerState> peers_;
-  size_t silent_count_ = 0, full_count_ = 0;  // of peers_
+  size_t silent_count_ = 0, full_count_ = 0, warming_count_ = 0;  // of peers_
 };
 
 }  // namespace ringlet

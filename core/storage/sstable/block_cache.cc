@@ -200,7 +200,7 @@ struct BlockCache::State {
   std::set<FileId> pinned_files;
   uint64_t pins_refused = 0;
   Ghosts ghosts;
-  uint64_t hits = 0, misses = 0;
+  uint64_t hits = 0, misses = 0, disk_reads = 0;
   size_t granted = 0;
   size_t small_most = SIZE_MAX;  // bytes in `small`, where something has to leave
   Scratch scratch;
@@ -366,6 +366,7 @@ BlockCache::Handle BlockCache::insert(const CacheKey& key, Handle handle, From f
   State& state = *state_;
   Block* const block = handle.block_;
   MUST(block->references == 1 && block->place == Block::Place::nowhere);
+  if (from == From::medium) ++state.disk_reads;
   if (Block* const there = state.find(key)) return Handle(there);
   block->key = key;
   if (block->cost() > state.capacity) return handle;
@@ -445,8 +446,8 @@ BlockCache::Scratch& BlockCache::scratch() {
 }
 
 BlockCache::Counts BlockCache::counts() const {
-  return {state_->hits,     state_->misses,       state_->bytes(),     state_->blocks(),
-          state_->capacity, state_->pinned.bytes, state_->pins_refused};
+  return {state_->hits,     state_->misses,       state_->bytes(),      state_->blocks(),
+          state_->capacity, state_->pinned.bytes, state_->pins_refused, state_->disk_reads};
 }
 
 }  // namespace ringlet

@@ -51,6 +51,7 @@ class BlockCache {
   struct Counts {
     uint64_t hits = 0, misses = 0, bytes = 0, blocks = 0, capacity_bytes = 0;
     uint64_t pinned_bytes = 0, pins_refused = 0;  // of files that stay; blocks of them that their share had no room for
+    uint64_t disk_reads = 0;                      // the misses that the page cache could not serve either
   };
 
   explicit BlockCache(size_t capacity_bytes);

@@ -138,6 +138,13 @@ TEST_SUITE("messages") {
     CHECK((std::get<Welcome>(decode_message(answer)->body).pace == pace));
   }
 
+  TEST_CASE("a heartbeat's reply reports a cold cache, in the same bytes for ever") {
+    const CacheHeat heat{.miss_permille = 500, .is_warming = true};
+    const Bytes answer = encode_welcome(kKnown, {.wall = Timestamp{5}, .newest = Timestamp{9}, .heat = heat});
+    CHECK_EQ(to_hex(answer.substr(answer.size() - 7)), "0a1200004083e9");
+    CHECK((std::get<Welcome>(decode_message(answer)->body).heat == heat));
+  }
+
   TEST_CASE("single rows are asked for and told in the same bytes for ever, and no more of them than a trip takes") {
     RowsAsked asked;
     add_row_question(some_command().table,
