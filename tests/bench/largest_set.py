@@ -1,4 +1,5 @@
 """A data set of a billion keys in 256 MiB. Keys are the integers from 0, and each value is one byte: the key modulo 97.
+With --value-bytes, each value is that many random bytes instead, and the input files are deleted as the build reads them.
 
 build    writes a CSV file and builds the set within the same memory
 load     loads the set into a node, and deletes each source file once the node has it
@@ -7,8 +8,10 @@ measure  reads uniformly random keys in an open loop from a cold cache, in a cgr
 clean    deletes the files"""
 
 import argparse
+import functools
 import json
 import os
+import pathlib
 import random
 import select
 import shutil
@@ -21,12 +24,49 @@ from largest import CACHE, MEMORY_MIB, REPLICATION, Server, Statement, empty_dir
 
 PLACE = CACHE / "largest_set"
 NODE = Server(PLACE / "node", "127.88.2.1")
-TABLE = "CREATE TABLE bench.kv (k int PRIMARY KEY, v tinyint)"
+TABLE = "CREATE TABLE bench.kv (k int PRIMARY KEY, v %s)"
 SELECT = "SELECT k, v FROM bench.kv WHERE k = ?"
 MODULUS = 97
 KEYS_AT_ONCE = 10_000
 IN_FLIGHT_MAX = 1000
 GOAL_MS = 5
+NOISE_BYTES = 128 << 20
+INPUT_FILES = 40
+
+
+@functools.cache
+def noise() -> bytes:
+    return random.Random(1).randbytes(NOISE_BYTES)
+
+
+def random_value(key: int, size: int) -> bytes:
+    """Far more noise than any compressor's window, so that the values of neighbouring rows have nothing in common."""
+    start = key * 2_654_435_761 % (NOISE_BYTES - size)
+    return noise()[start:start + size]
+
+
+def write_random_input(keys: int, value_bytes: int) -> None:
+    (PLACE / "kv.csv").mkdir()
+    for part in range(INPUT_FILES):
+        with (PLACE / f"kv.csv/{part:02}.csv").open("w", buffering=1 << 20) as file:
+            file.write("k,v\n")
+            file.writelines(f"{key},0x{random_value(key, value_bytes).hex()}\n" for key in range(part, keys, INPUT_FILES))
+
+
+def delete_input_as_read(pid: int) -> None:
+    """The build reads the files in order, and the space of those that it has read is needed for the set."""
+    for part in range(1, INPUT_FILES):
+        while not os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+            read_bytes = int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
+            if read_bytes > (part + 1) * (PLACE / f"kv.csv/{part:02}.csv").stat().st_size:
+                break
+            time.sleep(0.1)
+        (PLACE / f"kv.csv/{part - 1:02}.csv").unlink()
+
+
+def shape() -> tuple[int, int]:
+    keys, value_bytes = map(int, (PLACE / "keys").read_text().split())
+    return keys, value_bytes
 
 
 def write_input(keys: int) -> None:
@@ -38,31 +78,38 @@ def write_input(keys: int) -> None:
             file.write(patterns[high * KEYS_AT_ONCE % MODULUS].replace(b"@", b"%d" % high))
 
 
-def build(keys: int) -> None:
+def build(keys: int, value_bytes: int) -> None:
     empty_directory(PLACE)
-    (PLACE / "kv.cql").write_text(TABLE)
-    write_input(keys)
+    (PLACE / "kv.cql").write_text(TABLE % ("blob" if value_bytes else "tinyint"))
+    if value_bytes:
+        write_random_input(keys, value_bytes)
+    else:
+        write_input(keys)
     with start_command("dataset", "build", "bench.kv", "--schema", PLACE / "kv.cql", "--from", PLACE / "kv.csv", "--out", PLACE / "set",
                        "--memory", f"{MEMORY_MIB}M", "--json") as process:
+        if value_bytes:
+            delete_input_as_read(process.pid)
         # The build has the file open once it has spilled rows, and the file's space is needed for the set.
         while not any(PLACE.glob("set/*/*.run")) and not os.waitid(os.P_PID, process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
             time.sleep(0.1)
-        (PLACE / "kv.csv").unlink()
+        if not value_bytes:
+            (PLACE / "kv.csv").unlink()
         _, status, used = os.wait4(process.pid, 0)
+        shutil.rmtree(PLACE / "kv.csv", ignore_errors=True)
         assert status == 0, "the build failed"
         made = json.loads(process.communicate()[0])
     print(f"  {made['rows']:,} keys in {made['files']} files, {made['bytes'] / 1e9:.3f} GB; {used.ru_utime + used.ru_stime:.0f} CPU-seconds, "
           f"peak memory {used.ru_maxrss >> 10} MiB, {used.ru_oublock * 512 / 1e9:.3f} GB written")
     assert made["rows"] == keys
     assert used.ru_maxrss <= MEMORY_MIB << 10
-    (PLACE / "keys").write_text(str(keys))
+    (PLACE / "keys").write_text(f"{keys} {value_bytes}")
 
 
 def load() -> None:
     assert (PLACE / "set").exists(), "run the step build first"
     sources = [PLACE / "set" / file["name"] for file in json.loads((PLACE / "set/manifest.json").read_text())["files"]]
     with NODE.running():
-        NODE.ask("cql", "-e", f"CREATE {REPLICATION % 1}; {TABLE}".replace(" bench", " IF NOT EXISTS bench"))
+        NODE.ask("cql", "-e", f"CREATE {REPLICATION % 1}; {(PLACE / 'kv.cql').read_text()}".replace(" bench", " IF NOT EXISTS bench"))
         with start_command("dataset", "load", "bench.kv", PLACE / "set", "--switch", "--host", NODE.address, "--json") as process:
             while process.poll() is None:  # the node fetches the files in order, and may not have committed its last one
                 for source in sources[:max(0, len(NODE.files()) - 1)]:
@@ -72,12 +119,13 @@ def load() -> None:
     shutil.rmtree(PLACE / "set")
 
 
-def expected(key: int, keys: int) -> bytes:
+def expected(key: int, keys: int, value_bytes: int) -> bytes:
     """The end of a response: the type of the last column, the number of rows, and the row."""
-    return b"\x14" + (struct.pack(">iiiib", 1, 4, key, 1, key % MODULUS) if 0 <= key < keys else bytes(4))
+    kind, value = (b"\x03", random_value(key, value_bytes)) if value_bytes else (b"\x14", bytes([key % MODULUS]))
+    return kind + (struct.pack(">iiii", 1, 4, key, len(value)) + value if 0 <= key < keys else bytes(4))
 
 
-def read_at_rate(statement: Statement, keys: int, rate: int, count: int) -> list[float]:
+def read_at_rate(statement: Statement, keys: int, value_bytes: int, rate: int, count: int) -> list[float]:
     """Sorted latencies in milliseconds, each from the time when its request was due."""
     latencies: list[float] = []
     waiting: dict[int, tuple[int, float]] = {}
@@ -89,7 +137,7 @@ def read_at_rate(statement: Statement, keys: int, rate: int, count: int) -> list
             stream, body = statement.receive()
             key, due = waiting.pop(stream)
             latencies.append((time.monotonic() - due) * 1000)
-            assert body.endswith(expected(key, keys)), f"the key {key} has the wrong row"
+            assert body.endswith(expected(key, keys, value_bytes)), f"the key {key} has the wrong row"
             free.append(stream)
         else:
             stream, key = free.pop(), random.randrange(keys)
@@ -99,7 +147,8 @@ def read_at_rate(statement: Statement, keys: int, rate: int, count: int) -> list
 
 
 def measure(rate: int, seconds: int) -> None:
-    keys = int((PLACE / "keys").read_text())
+    keys, value_bytes = shape()
+    noise()  # before the clock runs
     os.sync()
     for path in NODE.files():
         with path.open("rb") as file:
@@ -112,14 +161,14 @@ def measure(rate: int, seconds: int) -> None:
             statement = Statement(NODE.address, SELECT)
             for name in ("from a cold cache", "after that"):
                 before = NODE.counter("io", "read_bytes")
-                times = read_at_rate(statement, keys, rate, rate * seconds)
+                times = read_at_rate(statement, keys, value_bytes, rate, rate * seconds)
                 p50, p95, p99 = (times[len(times) * percent // 100] for percent in (50, 95, 99))
                 print(f"  {name}: {len(times):,} correct reads of {keys:,} keys, p50 {p50:.2f} ms, p95 {p95:.2f} ms, p99 {p99:.2f} ms, "
                       f"{(NODE.counter('io', 'read_bytes') - before) // len(times):,} bytes from the disk for each", flush=True)
                 worst_ms = max(worst_ms, p95)
             for key in (-1, 0, keys - 1, keys):
                 statement.send(0, struct.pack(">i", key))
-                assert statement.receive()[1].endswith(expected(key, keys)), f"the key {key} has the wrong row"
+                assert statement.receive()[1].endswith(expected(key, keys, value_bytes)), f"the key {key} has the wrong row"
     finally:
         cage.remove()
     if worst_ms >= GOAL_MS:
@@ -130,6 +179,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("steps", nargs="+", choices=("build", "load", "measure", "clean"))
     parser.add_argument("--millions", type=int, default=1000, help="of keys to build")
+    parser.add_argument("--value-bytes", type=int, default=0, help="of random values to build, such as 2000")
     parser.add_argument("--rate", type=int, default=1000, help="reads per second")
     parser.add_argument("--seconds", type=int, default=30, help="of each of the two measurements")
     options = parser.parse_args()
@@ -138,7 +188,7 @@ def main() -> None:
     for step in options.steps:
         with stage(step):
             if step == "build":
-                build(options.millions * 10**6)
+                build(options.millions * 10**6, options.value_bytes)
             elif step == "load":
                 load()
             elif step == "measure":

@@ -3,7 +3,8 @@
 //
 //   load --target ringlet|redis --port P [--host H] --op read|write|fill [--connections 50] [--in-flight 1] [--seconds 5]
 //        [--keys 100000] [--value-bytes 100] [--rate R] [--server-pid PID] [--overloaded-is-fine 1] [--route any|owner|other]
-//        [--spin 0] [--table kv]
+//        [--spin 0] [--table kv] [--burst 10]
+// With `--burst`, the last tenth of every second has that many times the rate.
 // With a rate the generator spins on its core. With `--spin 0` it sends what is due once a millisecond and sleeps between; the delay counts as
 // latency. That is for loads on a virtual disk: a host goes on running a guest's core through shorter sleeps, and has no time left for the disk.
 // `owner` asks each connection for keys of its own shard alone, `other` for the other keys alone.
@@ -166,6 +167,7 @@ class Load {
         spins_(options.number("spin", 1) != 0),
         keys_(static_cast<uint64_t>(options.number("keys", 100000))),
         rate_(options.number("rate", 0)),
+        burst_(options.number("burst", 1)),
         route_(options.text("route", "any")),
         epoll_(epoll_create1(EPOLL_CLOEXEC)) {
     const auto in_flight = static_cast<int>(options.number("in-flight", 1));
@@ -261,11 +263,17 @@ class Load {
   void fill_slots(Connection& c) {
     while (!c.free_slots.empty() && !stopping_ && !(fill_ && next_key_ >= keys_)) issue(c, now_nanos());
   }
+  int64_t nanos_until(int64_t request) const {
+    constexpr int64_t kSecond = 1'000'000'000;
+    const int64_t steady = rate_ * 9 / 10, each_second = steady + (rate_ - steady) * burst_;
+    const int64_t within = request % each_second, bursting = std::max<int64_t>(within - steady, 0);
+    return request / each_second * kSecond + (within - bursting) * kSecond / rate_ +
+           bursting * kSecond / rate_ / burst_;
+  }
   // Open loop: whatever is due is sent on the next connection with a free slot; what finds none waits and its wait counts.
   void issue_due() {
     for (;;) {
-      const int64_t due =
-          begin_ + static_cast<int64_t>(static_cast<double>(issued_) * 1e9 / static_cast<double>(rate_));
+      const int64_t due = begin_ + nanos_until(issued_);
       if (due > now_nanos()) return;
       size_t tried = 0;
       while (tried < connections_.size() && connections_[turn_].free_slots.empty()) {
@@ -330,7 +338,7 @@ class Load {
   const Dialect& dialect_;
   const bool write_, fill_, overloaded_is_fine_, spins_;
   const uint64_t keys_;
-  const int64_t rate_;
+  const int64_t rate_, burst_;
   const std::string route_;
   const int epoll_;
   std::vector<ShardId> owners_;  // by key; empty: any connection asks for any

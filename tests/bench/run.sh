@@ -20,7 +20,7 @@ if [ "${1:-}" = engine ]; then
   exec python3 -B tests/bench/engine_bench.py "$@"
 fi
 if [[ "${1:-}" =~ ^(ring|ingest|dashboard|gateway_chain|queries)$ ]]; then
-  cmake --build build/release --target ringlet >/dev/null
+  cmake --build build/release --target ringlet load >/dev/null
   exec "tests/bench/$1.sh" "${@:2}"
 fi
 if [ "${1:-}" = language ]; then

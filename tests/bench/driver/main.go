@@ -2,6 +2,7 @@
 // single server: it takes less CPU, and knows nothing of rings.)
 //
 //	driver -hosts A,B,C -op read|write|fill|condition|contend [-level ONE|QUORUM] [-clients 64] [-seconds 5] [-keys 100000] [-value-bytes 100] [-etcd]
+//	driver -hosts A,B,C -op read|mixed -rate 2000     an open loop until the standard input ends (steady.go)
 //
 // `fill` writes every key once, `condition` inserts new keys IF NOT EXISTS, `contend` counts up in one row, which everybody changes if it is as they saw it
 // last: a refusal is an answer, too. Prints one JSON object; errors are counted, and the time from the first to the last.
@@ -32,6 +33,7 @@ var (
 	seconds    = flag.Float64("seconds", 5, "how long")
 	keys       = flag.Int64("keys", 100000, "how many keys there are")
 	valueBytes = flag.Int("value-bytes", 100, "of each value")
+	rate       = flag.Int("rate", 0, "requests per second of an open loop")
 	isEtcd     = flag.Bool("etcd", false, "the hosts are etcd nodes, as HOST:PORT")
 )
 
@@ -100,6 +102,9 @@ func (c *client) run(session store, dice *rand.Rand, next *int64, end time.Time)
 		}
 		if *op == "fill" && key >= *keys {
 			return
+		}
+		if *op == "fill" { // so that the table does not compress
+			dice.Read(value)
 		}
 		if err := c.ask(session, fmt.Sprintf("%016d", key), value); err != nil {
 			if c.errors == 0 {
@@ -210,6 +215,13 @@ func main() {
 		os.Exit(1)
 	}
 	defer session.close()
+	if ring, isRing := session.(cqlStore); isRing && *rate > 0 {
+		if err := steady(ring); err != nil {
+			fmt.Fprintln(os.Stderr, "driver:", err)
+			os.Exit(1)
+		}
+		return
+	}
 	next := int64(0)
 	if *op == "condition" { // above the keys of earlier runs
 		next = time.Now().UnixMicro()
