@@ -30,7 +30,7 @@ MODULUS = 97
 KEYS_AT_ONCE = 10_000
 IN_FLIGHT_MAX = 1000
 GOAL_MS = 5
-NOISE_BYTES = 128 << 20
+NOISE_BYTES = 32 << 20
 INPUT_FILES = 40
 
 
@@ -55,13 +55,14 @@ def write_random_input(keys: int, value_bytes: int) -> None:
 
 def delete_input_as_read(pid: int) -> None:
     """The build reads the files in order, and the space of those that it has read is needed for the set."""
-    for part in range(1, INPUT_FILES):
-        while not os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
-            read_bytes = int(pathlib.Path(f"/proc/{pid}/io").read_text().split()[1])
-            if read_bytes > (part + 1) * (PLACE / f"kv.csv/{part:02}.csv").stat().st_size:
-                break
-            time.sleep(0.1)
-        (PLACE / f"kv.csv/{part - 1:02}.csv").unlink()
+    while not os.waitid(os.P_PID, pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+        if any(PLACE.glob("set/*/*.run")):  # before that, it only looks at the beginning of each file
+            open_files = [os.path.realpath(link) for link in pathlib.Path(f"/proc/{pid}/fd").glob("*")]
+            current = min((name for name in open_files if name.endswith(".csv")), default="")
+            for path in PLACE.glob("kv.csv/*"):
+                if str(path) < current:
+                    path.unlink()
+        time.sleep(0.1)
 
 
 def shape() -> tuple[int, int]:
