@@ -4,8 +4,8 @@ import { alertsPath, conditionOf, filterOf, keyOfAlert, ruleTags, textOfChange }
 import { destinationForm, destinationsPath, formats } from "./destination_form.js";
 import { button, h, heading, link, notice, prose, say, tabbed } from "./elements.js";
 import { confirmRemoval, refresh, row, section, update, watch } from "./form.js";
-import { layoutOf, listOf } from "./layout.js";
-import { ask, mayManage } from "./node.js";
+import { layoutOf } from "./layout.js";
+import { ask, mayManage, mayMute } from "./node.js";
 import { always, rowsInRange } from "./readings.js";
 import { tablesNamed } from "./schema.js";
 import { chartPath } from "./series_list.js";
@@ -68,10 +68,8 @@ const firingRows = (alerts, rules) =>
       "",
       rule && [
         isSeries && button("Chart", () => openChart(rule, tags), "plain"),
-        mayManage() && [
-          muteButtons(rule, tags),
-          isSeries && button("Dismiss…", () => dismissForm(name, series, tags), "plain"),
-        ],
+        mayMute() && muteButtons(rule, tags),
+        mayManage() && isSeries && button("Dismiss…", () => dismissForm(name, series, tags), "plain"),
       ],
     );
   });
@@ -105,16 +103,18 @@ function ruleRow(rule) {
     `${name}: ${state}`,
     about.filter(Boolean).join(" "),
     error,
-    mayManage() && [
-      firing > 1 && rule.table && button("Dismiss all…", () => dismissForm(name), "plain"),
-      muteButtons(rule),
-      button("Edit…", () => alertForm({ name }), "plain"),
-      button(
-        "Remove…",
-        () => confirmRemoval(name, "Its history stays.", () => ask(alertsPath, { name }, "DELETE")),
-        "plain",
-      ),
-    ],
+    mayManage()
+      ? [
+          firing > 1 && rule.table && button("Dismiss all…", () => dismissForm(name), "plain"),
+          muteButtons(rule),
+          button("Edit…", () => alertForm({ name }), "plain"),
+          button(
+            "Remove…",
+            () => confirmRemoval(name, "Its history stays.", () => ask(alertsPath, { name }, "DELETE")),
+            "plain",
+          ),
+        ]
+      : mayMute() && muteButtons(rule),
   );
 }
 
@@ -230,8 +230,8 @@ export async function readLimits(layout, chosen) {
     needsRows = rules.flatMap(filterOf).some(([name]) => names.includes(name, layout.names.length)),
     known = chosen.map(({ key }) => key);
   for (const [i, series] of needsRows ? chosen.entries() : []) {
-    const [row] = await rowsInRange(layout, series, [listOf(ruleTags(layout))], always, 1);
-    if (row) known[i] = row.slice(1);
+    const [row] = await rowsInRange(layout, series, always, 1, { columns: names });
+    if (row) [, ...known[i]] = row;
   }
   return rules.map((rule) => ({
     ...rule,

@@ -16,7 +16,7 @@ import {
   zoneField,
 } from "./form.js";
 import { ask, mayManage } from "./node.js";
-import { bytes, many, span } from "./words.js";
+import { bytes, many, span, when } from "./words.js";
 
 /**
  * @typedef {object} Schedule
@@ -29,7 +29,7 @@ import { bytes, many, span } from "./words.js";
  * @property {string} last_backup
  * @property {number} seconds_since_success
  * @property {string} problem
- * @typedef {{ kind: string, name: string, destination: string, percent: number, problem?: string }} Job
+ * @typedef {{ kind: string, name: string, destination: string, percent: number, problem?: string, ended_ms?: number }} Job
  */
 
 const path = "/api/v1/remote-backups",
@@ -71,7 +71,7 @@ function storeFields(value = "") {
 }
 
 /**
- * The fields for a destination with its account and key. A backup to a destination whose schedule encrypts is never taken without a key.
+ * The fields for a destination with its account and key. A destination with a schedule uses those of the schedule.
  * @param {Schedule[]} schedules their destinations are on offer
  */
 function sourceFields(schedules, value = schedules[0]?.destination) {
@@ -82,20 +82,20 @@ function sourceFields(schedules, value = schedules[0]?.destination) {
       crypto.subtle ? "Only for encrypted backups." : "An encrypted backup needs this page under https.",
     ),
     offers = schedules.map((schedule) => h("option", { value: schedule.destination }));
-  const isEncrypted = () =>
-    schedules.some(
-      (one) => one.encrypted && one.destination.replace(/\/+$/, "") === destination.value().replace(/\/+$/, ""),
-    );
+  const scheduled = () =>
+      schedules.find((one) => one.destination.replace(/\/+$/, "") === destination.value().replace(/\/+$/, "")),
+    own = h("div", { class: "fields", hidden: Boolean(scheduled()) }, s3, key.element);
+  destination.control.addEventListener("input", () => (own.hidden = Boolean(scheduled())));
   key.control.disabled = !crypto.subtle;
   destination.control.setAttribute("list", "backup-destinations");
   destination.element.append(h("datalist", { id: "backup-destinations" }, offers));
   async function source() {
-    const [file] = key.control.files ?? [];
-    if (!file && isEncrypted())
-      throw new Error("The backups at this destination are encrypted. Choose their key file.");
+    const [file] = key.control.files ?? [],
+      schedule = scheduled();
+    if (schedule) return { destination: schedule.destination, scheduled: true };
     return { destination: destination.value(), store: { ...account(), key: file ? await hashOf(file) : "" } };
   }
-  return { fields: [destination, s3, key], source };
+  return { fields: [destination, own], source };
 }
 
 /** @type {() => Promise<Schedule[]>} */
@@ -112,7 +112,7 @@ function findBackups() {
  * @param {string} title
  * @param {string} about
  * @param {string} label of the button
- * @param {(source: { destination: string, store: Record<string, string> }) => Promise<void>} job
+ * @param {(source: { destination: string }) => Promise<void>} job
  * @param {string} [destination]
  */
 async function jobForm(title, about, label, job, destination) {
@@ -246,8 +246,9 @@ function targetRow(
  * @param {Job} job
  * @param {boolean} isRunning
  */
-function jobLine({ kind, name, destination, percent, problem }, isRunning) {
-  const state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed: ${problem}` : "is complete.";
+function jobLine({ kind, name, destination, percent, problem, ended_ms }, isRunning) {
+  const end = ended_ms ? ` (${when(ended_ms)})` : "",
+    state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed${end}: ${problem}` : `is complete${end}.`;
   const job =
     { restore: `restore of ${name} from`, backup: `backup ${name} to`, verify: `verification of ${name} at` }[kind] ??
     `deletion of ${name} at`;
@@ -261,12 +262,6 @@ function latestAge(schedules) {
     .map((schedule) => schedule.seconds_since_success);
   return ages.length > 0 ? span(Math.min(...ages) * 1000) : null;
 }
-
-export const latestBackup = () =>
-  ask(path).then(
-    ({ schedules }) => latestAge(schedules),
-    () => null,
-  );
 
 /** Whether a job is one that no schedule's row reports. @type {(job: Job, schedules: Schedule[]) => boolean} */
 const isByHand = (job, schedules) =>

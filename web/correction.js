@@ -4,7 +4,7 @@
 import { dialog } from "./dialog.js";
 import { h, say } from "./elements.js";
 import { reportDone, selectField, textField } from "./form.js";
-import { equalities, isKey, isText, layoutOf, listOf, tableOf, valueSelector } from "./layout.js";
+import { equalities, isKey, isText, layoutOf, listOf, tableOf } from "./layout.js";
 import { ask } from "./node.js";
 import { nameOf, pointOf, readingsMost, rowsInRange } from "./readings.js";
 import { timeText } from "./scales.js";
@@ -103,8 +103,8 @@ export async function correctionForm(charted, { series, name, range, usual }, ch
     layout = table && layoutOf(table),
     field = layout?.fields.find((one) => one.name === name);
   if (!layout || !field) throw new Error("The table has changed. Reload the page.");
-  const selected = [valueSelector(field), listOf(table.columns.filter(isKey))],
-    rows = await rowsInRange(layout, series, selected, range, readingsMost + 1);
+  const columns = table.columns.filter(isKey).map((column) => column.name),
+    rows = await rowsInRange(layout, series, range, readingsMost + 1, { fields: [name], columns });
   if (rows.length > readingsMost) throw new Error("This point has too many readings to list. Zoom in first.");
   const readings = rows.flatMap(([time, text, ...key]) =>
     pointOf(time, text).map((point) => ({ ...point, text, key })),

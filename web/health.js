@@ -2,7 +2,6 @@
 import { button, choice, h, icon, link, prose, say } from "./elements.js";
 import { ask, beat, live, load, loadHealth, mayManage, shownHistory } from "./node.js";
 import { firingPart } from "./alerts.js";
-import { latestBackup } from "./backup_targets.js";
 import { chart, flashChart, redraw } from "./chart.js";
 import { bytes, clock, many, millis, number, short, span, when } from "./words.js";
 import { ring } from "./ring.js";
@@ -57,14 +56,7 @@ function words(found) {
   return [h("h1", {}, "The node is healthy."), advice().length === 0 && h("p", { class: "lead calm" }, "No action is needed.")];
 }
 
-// The node's check covers only incremental backups.
-function checksOf(hasBackup) {
-  const sharesDisk = troubles().some((f) => f.code === "backup_on_same_disk"),
-    scheduled = sharesDisk ? ["Backups", "on a schedule, to the same disk", "warn"] : ["Backups", "on a schedule", "good"];
-  return live.health.checks.map((check) => (check[0] !== "Backups" || check[2] !== "quiet" ? check : hasBackup ? scheduled : ["Backups", "no working schedule", "quiet"]));
-}
-
-function verdict(dial, isAlone, hasBackup) {
+function verdict(dial, isAlone) {
   const found = worst(),
     more = live.lostSince > 0 ? [] : [...troubles().slice(1), ...advice()];
   return [
@@ -82,7 +74,7 @@ function verdict(dial, isAlone, hasBackup) {
         h(
           "dl",
           { class: "checks" },
-          checksOf(hasBackup).map(([term, text, level]) => h("div", { class: level }, h("dt", {}, say(term)), h("dd", {}, say(text)))),
+          live.health.checks.map(([term, text, level]) => h("div", { class: level }, h("dt", {}, say(term)), h("dd", {}, say(text)))),
         ),
     ),
     isAlone ? h("div", { class: "dial" }, dial.element) : link("ring", { class: "dial" }, dial.element),
@@ -149,11 +141,7 @@ function chartsOf({ memory_limit, disk_total }, budget) {
 }
 
 export async function health() {
-  const [{ nodes, format }, bounds, backupAge] = await Promise.all([
-    ask("/api/v1/ring"),
-    ask("/api/v1/compaction"),
-    latestBackup(),
-  ]);
+  const [{ nodes, format }, bounds] = await Promise.all([ask("/api/v1/ring"), ask("/api/v1/compaction")]);
   const own = nodes.find((n) => n.memory_limit) || nodes[0];
   const isAlone = nodes.length === 1;
   const dial = ring(nodes, {
@@ -175,7 +163,7 @@ export async function health() {
   const firing = firingPart();
   const judge = () => {
     top.className = `verdict ${worst()?.level || "good"}`;
-    top.replaceChildren(...verdict(dial, isAlone, backupAge !== null));
+    top.replaceChildren(...verdict(dial, isAlone));
   };
   const range = choice("span", "Time range", spans, live.step, async (step) => {
     live.step = step;

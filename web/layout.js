@@ -45,32 +45,9 @@ export function layoutOf(table, fieldsLeast = 1) {
   };
 }
 
-/** The primary key's columns before the time. @param {Layout} layout */
-export const beforeTime = ({ table, time }) => table.columns.slice(0, table.columns.indexOf(time));
-
 /** @param {Layout} layout */
 export const tableOf = ({ table }) => `${quoted(table.keyspace)}.${quoted(table.table)}`;
 /** @param {Column[]} columns */
 export const listOf = (columns) => columns.map((column) => quoted(column.name)).join(", ");
 /** @param {Column[]} columns */
 export const equalities = (columns) => columns.map((column) => `${quoted(column.name)} = ?`).join(" AND ");
-
-/** The time, or an aggregate of it, as a timestamp. @param {{ time: Column }} layout */
-export function timeSelector({ time }, aggregate = "") {
-  const selector = aggregate ? `${aggregate}(${quoted(time.name)})` : quoted(time.name);
-  return time.type === "timeuuid" ? `toTimestamp(${selector})` : selector;
-}
-
-/** The value of a field in a row, whichever column has it. @param {Field} field */
-export const valueSelector = ({ numbers }) =>
-  numbers.length === 1 ? listOf(numbers) : `reading(${quoted(numbers[0].name)})`;
-
-/**
- * An aggregate of a field, as a double. In the column's own type, a mean of integers would be rounded and a sum could wrap around.
- * @type {(aggregate: string, field: { numbers: Column[] }) => string}
- */
-export function callOf(aggregate, { numbers: [first, ...siblings] }) {
-  const isWhole = aggregate === "increase" || (first.type === "double" && siblings.length === 0),
-    value = isWhole ? quoted(first.name) : `reading(${quoted(first.name)})`;
-  return `${aggregate}(${value}${aggregate === "percentile" ? ", 95" : ""})`;
-}

@@ -18,6 +18,8 @@ export const live = {
 
 // What changes the node, beyond what is in it, is an administrator's; without passwords everybody is one.
 export const mayManage = () => live.me.state === "open" || live.me.administrator === true;
+export const mayMute = () => mayManage() || live.me.may_mute === true;
+export const mayListSites = () => mayManage() || live.me.may_list_sites === true;
 
 export const mustLogIn = () => ["claim", "login"].includes(live.me.state);
 

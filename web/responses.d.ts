@@ -283,6 +283,7 @@ export interface TileView {
   error: string;
   warnings: string[];
   alarms: TileAlarm[];
+  total?: boolean;
   chart?: TileChart;
   lines: TileLine[];
 }
@@ -333,6 +334,7 @@ export interface BackupOutcome {
   transferred_bytes: number;
   notes: string[];
   problem: string;
+  ended_ms?: number;
 }
 
 export interface BackupSchedule {
@@ -617,6 +619,49 @@ export interface PostReport {
   series?: ReportSeries[];
   consistency?: string;
   require_complete?: boolean;
+}
+
+export interface PostReadingsSeries {
+  keyspace: string;
+  table: string;
+  partitions?: number;
+  within?: number;
+}
+
+export interface PostReadingsGroups {
+  keyspace: string;
+  table: string;
+  group_by?: string;
+  to_ms?: number;
+}
+
+export interface PostReadingsRows {
+  keyspace: string;
+  table: string;
+  key?: string[];
+  fields?: string[];
+  columns?: string[];
+  from_ms?: number;
+  to_ms?: number;
+  count?: number;
+  oldest?: boolean;
+}
+
+export interface PostReadingsChart {
+  keyspace: string;
+  table: string;
+  fields: string[];
+  from_ms: number;
+  to_ms: number;
+  key?: string[];
+  group_by?: string;
+  groups?: string[];
+  aggregate?: string;
+  window_ms?: number;
+  pace_ms?: number;
+  time_zone?: string;
+  rollups?: string[];
+  explain?: boolean;
 }
 
 export interface PostMqttListener {
@@ -937,6 +982,7 @@ export interface PostRemoteBackups {
   destination: string;
   store?: Store;
   name?: string;
+  scheduled?: boolean;
   keyspace?: string;
   table?: string;
 }
@@ -951,6 +997,7 @@ export interface PostRemoteBackupsVerify {
   destination: string;
   store?: Store;
   name?: string;
+  scheduled?: boolean;
 }
 
 export interface PostRemoteBackupsRestore {
@@ -1206,6 +1253,10 @@ export interface PostUploadImport {
 export interface Bodies {
   "/api/v1/query": PostQuery;
   "/api/v1/report": PostReport;
+  "/api/v1/readings/series": PostReadingsSeries;
+  "/api/v1/readings/groups": PostReadingsGroups;
+  "/api/v1/readings/rows": PostReadingsRows;
+  "/api/v1/readings/chart": PostReadingsChart;
   "/api/v1/mqtt/listener": PostMqttListener;
   "/api/v1/mqtt/preview": PostMqttPreview;
   "/api/v1/mqtt": PostMqtt | DeleteMqtt;

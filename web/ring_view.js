@@ -50,6 +50,7 @@ const membership = (nodes) => String(nodes.map((n) => [n.host_id, n.state]));
 
 export async function ringView() {
   const { nodes, copies, format } = await ask("/api/v1/ring");
+  for (const n of nodes) n.name = n.node_name ?? n.name;
   await loadHealth();
   const [, replicas] = live.health.checks.find(([about]) => about === "Replicas") || [];
   const alone = nodes.length === 1,

@@ -7,7 +7,7 @@ export const second = 1000,
   day = 24 * hour;
 const month = 30 * day;
 
-// Up to a day, each interval divides a day, so that buckets start at round times.
+// Up to a day, each interval divides a day, so that ticks are at round times.
 const intervals = [
   ...[1, 2, 5, 10, 20, 50, 100, 200, 500],
   ...[1, 2, 5, 10, 15, 30].map((n) => n * second),
@@ -22,7 +22,7 @@ const intervals = [
  * @param {number} span
  * @param {number} count
  */
-export const intervalFor = (span, count) =>
+const intervalFor = (span, count) =>
   intervals.find((interval) => span / interval <= count) ?? Math.ceil(span / count / (12 * month)) * 12 * month;
 
 /** @typedef {{ at: number, label: string }} Tick */

@@ -1,45 +1,33 @@
 // The live chart of some series of a table, or of its groups. Its address names the table, the series, the columns, the options and a chosen range.
 //
 // A preset range ends at the present, so that silence shows, and follows new readings. Zooming stops that.
-import {
-  aggregates,
-  aggregateStatement,
-  extentOfGroup,
-  filtersOf,
-  isTotal,
-  listGroups,
-  loadWindows,
-  tagsOf,
-  windowFor,
-} from "./aggregates.js";
+import { aggregates, isTotal, listGroups } from "./aggregates.js";
 import { alertForm } from "./alert_form.js";
 import { filterOf, limitsOf } from "./alert_rules.js";
 import { readLimits } from "./alerts.js";
 import { chartOptions, chooseDates } from "./chart_options.js";
 import { correctionForm, mayCorrect } from "./correction.js";
-import { literal } from "./cql.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { watch } from "./form.js";
-import { beforeTime, layoutOf, tableOf, valueSelector } from "./layout.js";
-import { mayManage } from "./node.js";
+import { layoutOf } from "./layout.js";
+import { ask, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
-import { always, extentOf, load, nameOf, readingsMost, readingsOf, rollupsOf } from "./readings.js";
+import { always, askAbout, extentOf, nameOf, readingsMost, readingsOf } from "./readings.js";
 import { reportForm } from "./report.js";
 import { day, hour, minute, second, timeText } from "./scales.js";
 import { originalNames, tablesNamed } from "./schema.js";
 import { breakable, chartPath } from "./series_list.js";
 import { paceOf, paceReadings, silenceOf } from "./silence.js";
 import { pinForm } from "./tile_forms.js";
-import { isAboutData, warningList } from "./warnings.js";
+import { warningList } from "./warnings.js";
 import { quoted, span as spanText } from "./words.js";
 
 /**
- * @typedef {import("./plot.js").Range} Range
- * @typedef {import("./readings.js").Extent} Extent
- * @typedef {import("./layout.js").Layout} Layout
- * @typedef {import("./readings.js").Loaded} Loaded
- * @typedef {import("./readings.js").Series} Series
+ * @import { Point, Range } from "./plot.js"
+ * @import { Extent } from "./readings.js"
+ * @import { Layout } from "./layout.js"
+ * @typedef {{ points: Point[][], interval: number, rollup?: string, isPaced?: boolean }} Loaded points for each field; interval 0 means single readings
  */
 
 /** @type {[number, string][]} */
@@ -77,24 +65,6 @@ function firstSpan({ first, last, newest, recent }, end) {
   return span > presets[0][0] && Math.max(last, end) - first < span ? Infinity : span;
 }
 
-/**
- * @param {Layout} layout
- * @param {Series} series
- * @param {Layout["fields"]} fields
- * @param {Range} range
- */
-function statementFor(layout, series, fields, { from, to }) {
-  const { names, buckets, time } = layout,
-    filters = buckets.length > 0 || names.length > beforeTime(layout).length;
-  const bound = (/** @type {number} */ at) =>
-    (time.type === "timeuuid" ? "minTimeuuid(%)" : "%").replace("%", literal(new Date(at).toISOString()));
-  const conditions = [
-    ...names.map(({ name, type }, i) => `${quoted(name)} = ${literal(series.key[i], type)}`),
-    `${quoted(time.name)} >= ${bound(from)} AND ${quoted(time.name)} < ${bound(to + 1)}`,
-  ];
-  return `SELECT ${[quoted(time.name), ...fields.map(valueSelector)].join(", ")} FROM ${tableOf(layout)}\nWHERE ${conditions.join("\n  AND ")}${filters ? " ALLOW FILTERING" : ""};`;
-}
-
 /** @param {string} path */
 export async function seriesView(path) {
   /** @type {[string, string, string[][], string[], { span?: string, page?: number }?]} */
@@ -121,7 +91,6 @@ export async function seriesView(path) {
   const isGrouped = () => options.by !== null,
     isAggregated = () => isGrouped() || options.aggregate !== "avg" || options.window > 0,
     isCorrectable = () => mayCorrect(layout) && !isAggregated(),
-    tagOf = () => tagsOf(layout).find((column) => column.name === options.by),
     fieldsMost = () => (isGrouped() ? 1 : Math.floor(linesMost / chosen.length)),
     named = layout.fields.filter((field) =>
       [field, ...field.numbers].some((column) => fieldNames.includes(column.name)),
@@ -196,6 +165,9 @@ export async function seriesView(path) {
         `Each ${isTotal(options.aggregate) ? "value" : "point"} is ${interval === 0 ? "one reading" : isAggregated() ? each : `${each}, and the band spans its minimum and maximum`}.`,
       options.window > 0 && interval > options.window && "The range is too long for shorter windows.",
       isGrouped() && `A group covers all of the table's series${options.by ? ` with that ${options.by}` : ""}.`,
+      isGrouped() &&
+        options.aggregate === "sum" &&
+        "This is not the total of their latest values, which a tile can show.",
       options.aggregate === "increase" && "Restarts count what flowed, and false readings are left out.",
       fields.some(({ numbers }) => numbers.some(({ type }) => type === "boolean")) && "True is 1 and false is 0.",
       rollup && `Older points come from the roll-up ${rollup}.`,
@@ -226,7 +198,7 @@ export async function seriesView(path) {
       columns: fields.map((field) => field.name),
       range_seconds: length / second,
       aggregate: options.aggregate,
-      window_seconds: options.window / second,
+      window_seconds: (loaded[0]?.isPaced ? loaded[0].interval : options.window) / second,
       time_zone: zone,
       group_by: options.by ?? "",
       groups: groupCount > linesMost ? subjects.flatMap(({ value }) => value ?? []) : [],
@@ -333,14 +305,15 @@ export async function seriesView(path) {
    */
   async function loadSubjects(isWanted) {
     const now = Date.now(),
-      groups = isGrouped() ? await listGroups(layout, tagOf()) : [],
+      groups = isGrouped() ? await listGroups(layout, options.by ?? "") : [],
       fresh = [];
     if (!isWanted()) return;
-    for (const group of controls.pageOf(groups))
-      fresh.push({
-        ...group,
-        extent: await extentOfGroup(layout, group, subjects.find(({ value }) => value === group.value)?.extent),
-      });
+    // A group has the pace of the series that reported last.
+    for (const { name, value, key, first_ms: first, last_ms: last } of controls.pageOf(groups)) {
+      const known = subjects.find((one) => one.value === value)?.extent,
+        own = known?.pace ? known : await extentOf(layout, { key });
+      fresh.push({ name, value, extent: { ...own, first, last, newest: last } });
+    }
     for (const [i, series] of isGrouped() ? [] : chosen.entries()) {
       const known = subjects[i]?.extent ?? (await extentOf(layout, series)),
         { times, points } = await readingsOf(layout, series, fields, { ...always, to: now + day }, paceReadings);
@@ -361,44 +334,61 @@ export async function seriesView(path) {
     markRange();
   }
 
-  /**
-   * One question for each series, or one for all groups. They reach beyond the range, so that the outer windows are whole.
-   * @returns {import("./aggregates.js").Question[]}
-   */
-  function questions() {
-    const { from, to } = range(),
-      { pace } = extent(),
-      interval = windowFor({ from, to }, options.window, pace),
-      tag = tagOf();
+  /** One question for each series, or one for all groups. @param {Range} range */
+  function questions({ from, to } = range()) {
     const common = {
-      fields,
-      aggregate: options.aggregate,
-      interval,
-      zone,
-      range: { from: from - 2 * interval, to: to + 2 * interval },
+      fields: fields.map((field) => field.name),
+      from_ms: from,
+      to_ms: to + 1,
+      ...(isAggregated() && {
+        aggregate: options.aggregate,
+        window_ms: options.window,
+        pace_ms: extent().pace,
+        time_zone: zone,
+      }),
     };
-    if (!isGrouped()) return chosen.map((series) => ({ ...common, filters: filtersOf(layout, series) }));
-    const values = subjects.flatMap(({ value }) => value ?? []); // no condition selects a missing tag
-    return [
-      {
-        ...common,
-        tag,
-        filters: tag && groupCount > linesMost && values.length === subjects.length ? [[tag, values]] : [],
-      },
-    ];
+    if (!isGrouped()) return chosen.map(({ key }) => ({ ...common, key }));
+    const values = subjects.flatMap(({ value }) => value ?? []), // no condition selects a missing tag
+      isPaged = groupCount > linesMost && values.length === subjects.length;
+    return [{ ...common, group_by: options.by, groups: isPaged ? values : [] }];
   }
 
-  /** @type {(isWanted: () => boolean) => import("./warnings.js").Warn} */
-  const warnIf = (isWanted) => (texts) => void (isWanted() && warnings.add(texts?.filter(isAboutData)));
-
-  /** @param {() => boolean} isWanted */
-  async function loadAggregates(isWanted) {
-    const shown = range(),
-      values = isGrouped() ? subjects.map(({ value }) => value) : [null],
-      fresh = [];
-    for (const question of questions())
-      if (isWanted()) fresh.push(...(await loadWindows(layout, question, values, shown, warnIf(isWanted))));
-    if (isWanted()) loaded = fresh;
+  /**
+   * Yields ever more of the lines of each subject that the question is about.
+   * @param {object} question
+   * @param {() => boolean} isWanted
+   * @returns {AsyncGenerator<Loaded[]>}
+   */
+  async function* load(question, isWanted) {
+    /** @type {{ group: string | null, field: number, points: number[][] }[]} */
+    let lines = [];
+    while (isWanted()) {
+      const part = await askAbout("chart", layout, question),
+        { window_ms: interval, rollup, rest_to_ms } = part;
+      if (!isWanted()) return;
+      warnings.add(part.warnings);
+      lines = [...part.lines, ...lines];
+      const count = interval > 0 && !isAggregated() ? 2 : 1; // a mean of several is shown with fewer digits
+      yield (isGrouped() ? subjects : [{ value: null }]).map((subject) => ({
+        interval,
+        rollup,
+        isPaced: part.follows_pace,
+        points: fields.map(({ isState }, k) =>
+          lines
+            .flatMap(({ group, field, points }) => (group === subject.value && field === k ? points : []))
+            .map(([at, value, low = value, high = value]) => ({
+              at,
+              value,
+              low,
+              high,
+              count,
+              isState: isState && !interval,
+            })),
+        ),
+      }));
+      if (rest_to_ms === null) return;
+      question = { ...question, to_ms: rest_to_ms, window_ms: interval, rollups: [rollup] };
+    }
   }
 
   /** @param {() => boolean} isWanted */
@@ -406,20 +396,15 @@ export async function seriesView(path) {
     await loadSubjects(isWanted);
     if (!isWanted()) return;
     warnings.clear();
-    if (isAggregated()) return loadAggregates(isWanted);
-    const { from, to } = range(),
-      rollups = await rollupsOf(layout, fields);
-    for (const [i, series] of chosen.entries())
-      for await (const part of load(
-        layout,
-        series,
-        fields,
-        { from, to: to + 1 },
-        { rollups, warn: warnIf(isWanted) },
-      )) {
-        if (!isWanted()) return;
-        loaded[i] = part;
-        draw("Loading…");
+    /** @type {{ rollups?: Record<string, string>[] }} */
+    const { rollups: all = [] } = isAggregated() ? {} : await ask("/api/v1/rollups").catch(() => ({})),
+      rollups = all.flatMap((one) =>
+        one.keyspace === keyspace && one.table === name && one.state === "up to date" ? one.into : [],
+      );
+    for (const [i, question] of questions().entries())
+      for await (const parts of load({ ...question, rollups }, isWanted)) {
+        loaded.splice(i, parts.length, ...parts);
+        if (!isAggregated()) draw("Loading…");
       }
   }
 
@@ -429,20 +414,15 @@ export async function seriesView(path) {
    */
   async function loadNews(isWanted) {
     await loadSubjects(isWanted);
-    for (const [i, series] of chosen.entries()) {
+    for (const i of chosen.keys()) {
       if (!isWanted() || !Number.isFinite(subjects[i].extent.newest)) continue;
       const known = loaded[i],
         { from } = range(),
         since = Math.max(from, ...known.points.map((points) => points.at(-1)?.at ?? from));
+      const question = questions({ from: since, to: Math.max(since, subjects[i].extent.newest) })[i];
       let news = known;
-      for await (news of load(
-        layout,
-        series,
-        fields,
-        { from: since, to: Math.max(since, subjects[i].extent.newest) + 1 },
-        { interval: known.interval, warn: warnIf(isWanted) },
-      ))
-        if (!isWanted()) return;
+      for await (const parts of load({ ...question, window_ms: known.interval }, isWanted)) [news] = parts;
+      if (!isWanted()) return;
       if (news.interval !== known.interval || known.points.some((points) => points.length > 2 * readingsMost))
         return loadAll(isWanted);
       if (news === known) continue;
@@ -500,16 +480,9 @@ export async function seriesView(path) {
   }
   markFields();
 
-  function toQuery() {
-    const { from, to } = range();
-    const start = Math.min(from, ...loaded.flatMap(({ points }) => points.map((line) => line[0]?.at ?? from)));
-    const aggregated = () =>
-      questions().map((question) => aggregateStatement(layout, { ...question, range: { from: start, to: to + 1 } }));
-    openQuery(
-      (isAggregated() ? aggregated() : chosen.map((series) => statementFor(layout, series, fields, { from, to }))).join(
-        "\n",
-      ),
-    );
+  async function toQuery() {
+    const plans = await Promise.all(questions().map((one) => askAbout("chart", layout, { ...one, explain: true })));
+    openQuery(plans.map((plan) => plan.statements).join("\n"));
   }
   const columns = h(
     "fieldset",

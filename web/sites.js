@@ -19,7 +19,7 @@ import {
   update,
   watch,
 } from "./form.js";
-import { ask, pieceBytes } from "./node.js";
+import { ask, mayManage, pieceBytes } from "./node.js";
 import { ago, bytes, many, number, short, when } from "./words.js";
 
 /** @import { Progress, Rollout, Site, Sites } from "./responses.js" */
@@ -144,21 +144,23 @@ function showSite(site) {
     [
       remarksOf(site).map((text) => h("p", { class: "warned" }, say(text))),
       facts,
-      site.allows_diagnosis && button("Diagnosis…", () => showDiagnosis(name), "below"),
+      mayManage() && site.allows_diagnosis && button("Diagnosis…", () => showDiagnosis(name), "below"),
     ],
-    [
-      ["Invite again…", () => invite(site)],
-      [
-        `${verb}…`,
-        () =>
-          confirmRemoval(
-            name,
-            `The site ${effect}. Its rows stay.`,
-            () => ask(path, { action: verb.toLowerCase(), name }),
-            verb,
-          ),
-      ],
-    ],
+    !mayManage()
+      ? []
+      : [
+          ["Invite again…", () => invite(site)],
+          [
+            `${verb}…`,
+            () =>
+              confirmRemoval(
+                name,
+                `The site ${effect}. Its rows stay.`,
+                () => ask(path, { action: verb.toLowerCase(), name }),
+                verb,
+              ),
+          ],
+        ],
   );
 }
 
@@ -434,24 +436,24 @@ export async function sitesView() {
           "div",
           { class: "warned" },
           h("p", {}, warning),
-          button("Finish the review", () => ask(path, { action: "reviewed" }).then(refresh), "below"),
+          mayManage() && button("Finish the review", () => ask(path, { action: "reviewed" }).then(refresh), "below"),
         ),
     );
     list.set(sites);
     rollouts.element.classList.toggle("unused", sites.length === 0);
   }
   const sites = watch(() => ask(path), draw, 10),
-    parts = [sites, rollouts, hub];
+    parts = mayManage() ? [sites, rollouts, hub] : [sites];
   draw(await ask(path));
-  await Promise.all([rollouts.refresh(), hub.refresh()]);
+  await Promise.all(parts.slice(1).map((part) => part.refresh()));
   const top = heading(
     title,
     lead,
-    button("Invite a site…", () => invite({ keyspaces: list.keyspaces() }), "main"),
+    mayManage() && button("Invite a site…", () => invite({ keyspaces: list.keyspaces() }), "main"),
     link("manual/hub", { class: "button" }, "Read more"),
   );
   return {
-    element: h("div", {}, top, sites.failure, review, list.element, rollouts.element, hub.element),
+    element: h("div", {}, top, sites.failure, review, list.element, mayManage() && [rollouts.element, hub.element]),
     tick: () => parts.forEach((part) => part.tick()),
     refresh: () => parts.forEach((part) => part.refresh()),
   };

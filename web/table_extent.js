@@ -1,7 +1,7 @@
 // How many rows a table has and when its newest reading was taken, for the rows of the list that are in sight.
 //
 // Only a small table is read whole. Of a large one, at most one row of each series is read, and the node's estimate stands for the count.
-import { layoutOf, timeSelector } from "./layout.js";
+import { layoutOf } from "./layout.js";
 import { ask } from "./node.js";
 import { always, listSeries, readingsOf } from "./readings.js";
 import { tablesNamed } from "./schema.js";
@@ -26,7 +26,7 @@ const countedRowsMost = 30000,
 async function extentOf(listed, table) {
   const from = `FROM ${quoted(table.keyspace)}.${quoted(table.table)}`,
     time = table.columns.find(({ name }) => table.series.has_readings && name === table.series.time),
-    selected = time && timeSelector({ time });
+    selected = time && (time.type === "timeuuid" ? `toTimestamp(${quoted(time.name)})` : quoted(time.name));
   /** @type {(text: string) => Promise<{ rows: string[][], page_state: string | null }>} */
   const query = (text) => ask("/api/v1/query", { text, page_size: 1000 });
   if (listed.rows_estimate + listed.tombstones <= countedRowsMost && listed.sstable_bytes <= countedBytesMost) {

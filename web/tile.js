@@ -141,7 +141,9 @@ export function tileCard({ open, edit }) {
   function draw(tile, now) {
     const { chart, lines } = tile;
     caption.textContent = !chart
-      ? ""
+      ? tile.total
+        ? "total"
+        : ""
       : span(chart.range_ms) +
         (chart.aggregate === "avg"
           ? ""

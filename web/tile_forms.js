@@ -58,12 +58,16 @@ function captionFields(start) {
 export function pinForm({ table, names }, chosen, chart) {
   const caption = captionFields({ label: chart.label.slice(0, 60) }),
     isPlain = chosen.length * chart.columns.length === 1 && chart.aggregate === "avg",
+    // The latest values of a meter are its lifetime counts, which a chart of its increase does not show.
+    isMeter = chart.aggregate === "increase",
+    isOffered = { value: !isMeter && chosen.length > 0, total: !isMeter && chosen.length !== 1, chart: true },
     kind = selectField(
       "Show",
-      [
-        ["value", "The latest value"],
-        ["chart", "This chart"],
-      ],
+      Object.entries({
+        value: "The latest value",
+        total: "The total of the latest values",
+        chart: "This chart",
+      }).filter(([name]) => isOffered[/** @type {keyof isOffered} */ (name)]),
       isPlain ? "value" : "chart",
     ),
     series = selectField(
@@ -78,9 +82,12 @@ export function pinForm({ table, names }, chosen, chart) {
     range = durationField("Time range", chart.range_seconds, "It always ends now."),
     details = h("div", { class: "fields" });
   const isChart = () => kind.value() === "chart",
+    isValue = () => kind.value() === "value",
     show = () =>
       details.replaceChildren(
-        ...(isChart() ? [range] : chosen.length > 1 ? [series, column] : [column]).map((field) => field.element),
+        ...(isChart() ? [range] : isValue() && chosen.length > 1 ? [series, column] : [column]).map(
+          (field) => field.element,
+        ),
       );
   kind.control.addEventListener("change", show);
   show();
@@ -89,15 +96,16 @@ export function pinForm({ table, names }, chosen, chart) {
     { class: "quiet" },
     "Every display link shows the tile, and every role that may read its table sees it.",
   );
-  form("Pin to Overview", [caption, chosen.length > 0 && kind, details, note], "Pin", async () => {
+  form("Pin to Overview", [caption, !isMeter && kind, details, note], "Pin", async () => {
     await ask(tilesPath, {
       ...(isChart() ? { ...chart, range_seconds: range.seconds() } : { columns: [column.control.value] }),
+      ...(kind.value() === "total" && { group_by: chart.group_by, groups: chart.groups }),
       ...caption.values(),
       name: freeName(caption.values().label, await readTiles()),
       kind: kind.value(),
       keyspace: table.keyspace,
       table: table.table,
-      series: (isChart() ? chosen : [chosen[series.control.selectedIndex]]).map(({ key }) => ({
+      series: (isValue() ? [chosen[series.control.selectedIndex]] : chosen).map(({ key }) => ({
         key: Object.fromEntries(names.map(({ name }, i) => [name, key[i]])),
       })),
     });

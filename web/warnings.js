@@ -10,10 +10,6 @@ const alikeMost = 5,
 /** @param {string} text */
 const kindOf = (text) => text.split(/[ (]/)[0];
 
-/** The other warnings are for a statement's author, and a chart writes its own. @param {string} text */
-export const isAboutData = (text) =>
-  !/^Aggregation query used |^last\(\) gives the oldest value|\(see tombstone_warn_threshold\)$/.test(text);
-
 /** @param {(text: string) => string} worded */
 export function warningList(worded = sentence) {
   const element = h("div", { class: "warnings", "aria-live": "polite", hidden: true }),

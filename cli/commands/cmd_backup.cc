@@ -97,9 +97,24 @@ int back_up(const BackupWork& work) {
   return body ? call(work, "POST", "", print_remote_outcome, *body) : fail_with(body.error());
 }
 
-int list(const BackupWork& work) { return call(work, "POST", "/list", print_remote_list); }
+// Without --from, the only schedule supplies the destination, its account and its key.
+int read_backups(BackupWork work, const char* route, void (*print)(const Json&), Json body) {
+  if (!work.destination.empty()) return call(work, "POST", route, print, std::move(body));
+  const auto status = ask_admin(work.admin.address, "GET", "/api/v1/remote-backups");
+  if (!status) return fail_with(status.error());
+  const Json json = Json::parse(*status, nullptr, false);
+  const Json schedules = json.is_object() ? json.value("schedules", Json::array()) : Json::array();
+  if (schedules.size() != 1)
+    return wrong_usage("backup " + work.action + " requires --from, because the node has " +
+                       (schedules.empty() ? "no backup schedule" : "several backup schedules"));
+  work.destination = schedules[0].value("destination", "");
+  body["scheduled"] = true;
+  return call(work, "POST", route, print, std::move(body));
+}
+
+int list(const BackupWork& work) { return read_backups(work, "/list", print_remote_list, Json::object()); }
 int verify(const BackupWork& work) {
-  return call(work, "POST", "/verify", print_remote_outcome, {{"name", work.what}});
+  return read_backups(work, "/verify", print_remote_outcome, {{"name", work.what}});
 }
 int remove(const BackupWork& work) { return call(work, "DELETE", "", print_remote_outcome, {{"name", work.what}}); }
 int cancel(const BackupWork& work) { return call(work, "POST", "/cancel", print_remote_status); }
@@ -161,7 +176,10 @@ void add_backup(CommandLine& line) {
       ->type_name("TABLE");
   command->add_option("--name", &work->name, "name of the backup (default: the current time)")->type_name("NAME");
   command->add_option("--to", &work->destination, "a directory on the nodes, or s3://BUCKET/PREFIX")->type_name("DEST");
-  command->add_option("--from", &work->destination, "the directory or s3://BUCKET/PREFIX that holds the backups")
+  command
+      ->add_option("--from", &work->destination,
+                   "the directory or s3://BUCKET/PREFIX that holds the backups (default for list and verify: that of "
+                   "the only schedule)")
       ->type_name("DEST");
   work->schedule.add_to(*command, http::backup_schedule_kind());
   add_store_options(*command, work->store);
@@ -180,8 +198,8 @@ void add_backup(CommandLine& line) {
       work,
       {{"status", "", "show schedules, the running job and incremental backups", show_both},
        {"now", "--to [TABLE --name " + store + "]", "take a backup, uploading only new files", back_up, "add"},
-       {"list", "--from [" + store + "]", "list the backups at a destination", list},
-       {"verify", "NAME --from [" + store + "]", "read and check every byte of a backup", verify},
+       {"list", "[--from " + store + "]", "list the backups at a destination", list},
+       {"verify", "NAME [--from " + store + "]", "read and check every byte of a backup", verify},
        {"remove", "NAME --from [" + store + "]", "delete a backup", remove, "delete"},
        {"cancel", "", "end the running job, or else the commands that wait for a destination", cancel},
        {"schedule list", "", "list the schedules", list_schedules},

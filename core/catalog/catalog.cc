@@ -10,11 +10,12 @@
 namespace ringlet {
 namespace {
 
-// Bounds what a start replays. More tables and sites make larger snapshots, and those come at longer intervals: what one command costs on
+// Bounds what a start replays. More tables, sites and entries make larger snapshots, and those come at longer intervals: what one command costs on
 // flash stays level.
-uint64_t commands_between_snapshots(const Schema& schema) {
+uint64_t commands_between_snapshots(const CatalogState& state) {
+  const Schema& schema = *state.schema;
   constexpr uint64_t kLeast = 64, kObjectsForEach = 8;
-  uint64_t objects = schema.access ? schema.access->sites.size() : 0;
+  uint64_t objects = state.entries->size() + (schema.access ? schema.access->sites.size() : 0);
   for (const auto& [name, keyspace] : schema.keyspaces) objects += keyspace->tables.size();
   return std::max(kLeast, objects / kObjectsForEach);
 }
@@ -180,7 +181,7 @@ Task<Status> Catalog::step(raft::Input input) {
   leader_ = raft_->leader();
   if (has_news) news_.notify_all();
   commands_since_snapshot_ += applied->commands.size();
-  if (commands_since_snapshot_ >= commands_between_snapshots(*state_.schema)) co_await store_snapshot();
+  if (commands_since_snapshot_ >= commands_between_snapshots(state_)) co_await store_snapshot();
   co_return output.refused ? fail(*output.refused) : Status{};
 }
 

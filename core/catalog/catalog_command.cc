@@ -205,11 +205,12 @@ Status apply_change(Schema&, const SetEntry&) { return {}; }
 
 Result<CatalogEntriesRef> apply_to_entries(CatalogEntriesRef entries, const CatalogCommand& command,
                                            FormatVersion format) {
-  for (const CatalogChange& change : command.changes) {
+  for (std::shared_ptr<CatalogEntries> changed; const CatalogChange& change : command.changes) {
     const auto* set = std::get_if<SetEntry>(&change);
     if (set == nullptr) continue;
     TRY_STATUS(require_format(format, kCatalogEntriesFormat, "a setting of the whole ring"));
-    TRY(entries, with_entry(*entries, *set));
+    if (!changed) entries = changed = std::make_shared<CatalogEntries>(*entries);
+    TRY_STATUS(set_entry(*changed, *set, format));
   }
   return entries;
 }

@@ -3,22 +3,28 @@
 
 namespace ringlet {
 
-Result<CatalogEntriesRef> with_entry(const CatalogEntries& entries, const SetEntry& change) {
-  auto next = std::make_shared<CatalogEntries>(entries);
+Status set_entry(CatalogEntries& entries, const SetEntry& change, FormatVersion active) {
   if (!change.value) {
-    next->erase(change.name);
-    return next;
+    entries.erase(change.name);
+    return {};
   }
   if (change.name.empty() || change.name.size() > kCatalogEntryNameBytesMax)
     return fail(Errc::invalid, "cannot store the setting: its name must have 1 to " +
                                    std::to_string(kCatalogEntryNameBytesMax) + " bytes");
-  (*next)[change.name] = *change.value;
+  entries[change.name] = *change.value;
   size_t bytes = 0;
-  for (const auto& [name, value] : *next)
+  for (const auto& [name, value] : entries)
     bytes += name.size() + value.size() - (is_sealed(value) ? kSealedExtraBytes : 0);
-  if (bytes > kCatalogEntriesBytesMax)
+  const size_t bytes_max = active < kGrowingLimitsFormat ? kCatalogEntriesBytesMax : kGrownEntriesBytesMax;
+  if (bytes > bytes_max)
     return fail(Errc::invalid, "cannot store the setting: the ring's uplinks and other settings would exceed " +
-                                   std::to_string(kCatalogEntriesBytesMax >> 10) + " KiB; remove one first");
+                                   std::to_string(bytes_max >> 10) + " KiB; remove one first");
+  return {};
+}
+
+Result<CatalogEntriesRef> with_entry(const CatalogEntries& entries, const SetEntry& change, FormatVersion active) {
+  auto next = std::make_shared<CatalogEntries>(entries);
+  TRY_STATUS(set_entry(*next, change, active));
   return next;
 }
 

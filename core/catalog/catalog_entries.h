@@ -3,7 +3,8 @@
 //
 // Always holds
 //   - a name is "FEATURE/NAME" and has at most kCatalogEntryNameBytesMax bytes
-//   - all names and values together have at most kCatalogEntriesBytesMax bytes, because every catalog snapshot contains them
+//   - all names and values together have at most kCatalogEntriesBytesMax bytes, or kGrownEntriesBytesMax from format version 5 on,
+//     because every catalog snapshot contains them. That is the same on all nodes, whatever their memory
 //   - entries may hold secrets, so they are not part of the schema snapshot that backups and sstables copy
 //   - entries exist only from format version 2 on
 //
@@ -24,8 +25,8 @@
 namespace ringlet {
 
 inline constexpr size_t kCatalogEntryNameBytesMax = 256;
-inline constexpr size_t kCatalogEntriesBytesMax = size_t{512} << 10;
-inline constexpr FormatVersion kCatalogEntriesFormat{2};
+inline constexpr size_t kCatalogEntriesBytesMax = size_t{512} << 10, kGrownEntriesBytesMax = size_t{4} << 20;
+inline constexpr FormatVersion kCatalogEntriesFormat{2}, kGrowingLimitsFormat{5};
 
 // A witness holds some values encrypted (core/membership/sealed_secrets.h). They count as their plain size, so that it accepts the same
 // commands as the data nodes.
@@ -42,8 +43,10 @@ struct SetEntry {
   std::optional<Bytes> value;  // nullopt removes the entry, if there is one
 };
 
-// Errc::invalid if the result would exceed a limit.
-Result<CatalogEntriesRef> with_entry(const CatalogEntries& entries, const SetEntry& change);
+// Errc::invalid if the result would exceed a limit. set_entry() may have made the change even then.
+Status set_entry(CatalogEntries& entries, const SetEntry& change, FormatVersion active);
+Result<CatalogEntriesRef> with_entry(const CatalogEntries& entries, const SetEntry& change,
+                                     FormatVersion active = kNewestFormat);
 
 // The entries whose names start with `prefix`, by the rest of their names.
 CatalogEntries entries_under(const CatalogEntries& entries, std::string_view prefix);

@@ -116,7 +116,8 @@ void Catalog::post(raft::Outgoing outgoing) {
 }
 
 Task<void> Catalog::deliver(NodeId to, Bytes message) {
-  const Instant deadline = env_.clock.now() + millis(kRaftMessageMillisMax);
+  const auto whole_mebibytes = static_cast<int64_t>(message.size() >> 20);  // of a large snapshot
+  const Instant deadline = env_.clock.now() + millis(kRaftMessageMillisMax * (1 + whole_mebibytes));
   const auto answer = co_await env_.net.call(to, Traffic::control, std::move(message), deadline);
   if (!answer || *answer == kReceipt || !leads() || stopping_) co_return;
   if (const auto heir = heir_at(env_.clock.now(), members_, self_, to)) (void)co_await take(raft::HandOver{*heir});

@@ -1,9 +1,15 @@
 // Services start in the order of this list, and stop in reverse.
 #include "core/features/features.h"
 
+#include <tuple>
+
+#include "core/base/numbers.h"
 #include "core/catalog/catalog.h"
+#include "core/catalog/entry_limits.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/features/alerts/alerts_spec.h"
+#include "core/features/alerts/destination.h"
+#include "core/features/alerts/settings.h"
 #include "core/features/backup/backup_spec.h"
 #include "core/features/dataset/data_set_spec.h"
 #include "core/features/fleet/sites/sites_spec.h"
@@ -13,9 +19,11 @@
 #include "core/features/health/telemetry.h"
 #include "core/features/influxql/influxql_spec.h"
 #include "core/features/ingest/ingest_spec.h"
+#include "core/features/ingest/mqtt/mqtt_rule.h"
 #include "core/features/jobs/ring_jobs.h"
 #include "core/features/origins/origin_watch.h"
 #include "core/features/overview/board.h"
+#include "core/features/overview/display_links.h"
 #include "core/features/retention/retention_feature.h"
 #include "core/features/retention/retention_spec.h"
 #include "core/features/rollup/rollup_spec.h"
@@ -29,6 +37,29 @@ namespace ringlet {
 namespace {
 
 FeatureSpec members_spec() { return {.health = member_health(), .has_passive_health = true}; }
+
+// A node with more memory, a restore, or this node before its --memory was lowered has added them.
+std::optional<Finding> find_rules_exceed_memory(Node& node) {
+  const std::tuple<std::string_view, size_t, const char*> kinds[] = {
+      {alerts::kRulePrefix, alerts::kRulesLeast, "alert rule"},
+      {alerts::kDestinationPrefix, alerts::kDestinationsLeast, "destination"},
+      {ingest::kMqttEntryPrefix, ingest::kRulesLeast, "MQTT rule"},
+      {overview::tile_entries().prefix, overview::kTilesLeast, "tile"},
+      {overview::link_entries().prefix, overview::kLinksLeast, "display link"}};
+  const EntryRoom room{node.catalog().format(), node.info().memory_bytes};
+  std::vector<std::string> excess;
+  for (const auto& [prefix, least, noun] : kinds)
+    if (const size_t count = count_under(*node.catalog().entries(), prefix); count > room.limit(least))
+      excess.push_back(counted(count, noun));
+  if (excess.empty()) return {};
+  return Finding{.title = "The ring has more rules or tiles than this node's memory is meant for.",
+                 .means = "It has " + in_a_row(excess) + ". They all work, but this node may exceed its --memory.",
+                 .todo = "Give this node 256M of --memory for each 1,000 of them, or remove some."};
+}
+
+FeatureSpec entry_limits_spec() {
+  return {.health = {.findings = {{"rules_exceed_memory", find_rules_exceed_memory}}}};
+}
 
 constexpr FeatureSpec (*kFeatures[])() = {
     retention_spec,
@@ -46,6 +77,7 @@ constexpr FeatureSpec (*kFeatures[])() = {
     overview::overview_spec,  // needs alerts
     setup::setup_spec,
     members_spec,
+    entry_limits_spec,
 };
 
 std::vector<FeatureHealth> health_of_features(bool is_passive) {

@@ -17,6 +17,7 @@
 #include "net/admin/mqtt_source_requests.h"
 #include "net/admin/overview_requests.h"
 #include "net/admin/query_requests.h"
+#include "net/admin/readings/readings_requests.h"
 #include "net/admin/reference_requests.h"
 #include "net/admin/rejection_requests.h"
 #include "net/admin/remote_backup_requests.h"
@@ -61,6 +62,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   add_schema_requests(routes_, node);
   const auto pace = std::make_shared<ReadPace>();
   add_report_requests(routes_, pace, node);
+  add_readings_requests(routes_, node);
   routes_.begin_section("Line protocol and MQTT");
   add_mqtt_listener_requests(routes_, mqtt);
   add_write_requests(routes_, pace, node);
@@ -90,7 +92,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Jobs");
   add_job_requests(routes_, node, relay_);
   routes_.begin_section("Ring");
-  add_ring_requests(routes_, node);
+  add_ring_requests(routes_, relay_.routes(), node);
   add_ring_health_requests(routes_, relay_.routes(), reporter_, health);
   add_restart_lock(routes_, node);
   add_restart_requests(routes_, node, health, process_);
@@ -120,6 +122,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   } else if (node.info().is_export_only) {
     without_rows.emplace_back("/query");
     without_rows.emplace_back("/api/v1/report");
+    without_rows.emplace_back("/api/v1/readings/");
     routes_.limit_changes(std::move(without_rows), "this node runs with --export-only and accepts no changes");
   }
 

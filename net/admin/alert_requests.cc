@@ -75,14 +75,17 @@ constexpr Editing<alerts::Rule> kAlertEditing{.begin = begin_alert_rule,
 
 alerts::Tags alert_tags_in(const JsonBody& body) { return body.value("tags", alerts::Tags()); }
 
+bool may_see_rule(const Schema& schema, const Identity& who, const alerts::Rule& rule) {
+  return rule.kind == alerts::RuleKind::health ||
+         need(schema, who, Permission::select, table_resource(rule.keyspace, rule.table));
+}
+
 // Removes what the caller may not see, also from `changes`. A rule's history may be of another table from before it was replaced.
 void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview,
                  std::vector<alerts::Change>& changes) {
   if (is_superuser(schema, who.role)) return;
-  std::erase_if(overview.rules, [&](const alerts::RuleStatus& status) {
-    return status.rule.kind != alerts::RuleKind::health &&
-           !need(schema, who, Permission::select, table_resource(status.rule.keyspace, status.rule.table));
-  });
+  std::erase_if(overview.rules,
+                [&](const alerts::RuleStatus& status) { return !may_see_rule(schema, who, status.rule); });
   const bool sees_sites = fleet::may_see_sites(schema, who);
   for (alerts::RuleStatus& status : overview.rules)
     if (!sees_sites && status.rule.kind == alerts::RuleKind::health) status.rule.mutes.clear();
@@ -124,6 +127,10 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
   const JsonBody& body = call.body;
   const std::string name = string_of(body, "name");
   if (name.empty() && action != AlertAction::list) co_return fail(Errc::invalid, "\"name\" is required");
+  // To a help desk, a rule on a table that it may not read does not exist.
+  if (const auto rule = alerts::find_rule(*node.catalog().entries(), name);
+      action == AlertAction::mute && rule && !may_see_rule(*node.catalog().schema(), who, *rule))
+    co_return fail(alerts::find_rule({}, name).error());
   std::optional<uint64_t> dismissed;
   if (action == AlertAction::dismiss) {
     std::optional<std::string> series = string_of(body, "series");
@@ -150,7 +157,7 @@ Status put_alert_rule(setup::Draft& draft, const JsonBody& body) {
   rule.id = draft.new_id();
   rule.created_ms = draft.now().raw / 1000;
   TRY_STATUS(require_format(draft.format(), format_needed_by(rule), "such a rule"));
-  TRY(SetEntry entry, alerts::plan_rule(draft.entries(), rule, true));
+  TRY(SetEntry entry, alerts::plan_rule(draft.entries(), rule, true, draft.room()));
   TRY_STATUS(alerts::check_against(rule, draft.schema()));
   return draft.set(std::move(entry));
 }
@@ -179,6 +186,7 @@ void add_alert_requests(Routes& routes, Node& node) {
   const SetupKind kind = alert_rule_kind();
   const auto add = [&](AlertAction action, RouteSpec spec) {
     if (spec.method != "GET") spec.strict().hides_rejected_input();
+    if (action == AlertAction::mute) spec.need = Need::muting_alerts;
     routes.add_for_caller(std::move(spec), [&node, action](const Call& call, const Identity& who) {
       return answer_alerts(node, action, call, who);
     });
@@ -203,7 +211,9 @@ void add_alert_requests(Routes& routes, Node& node) {
                    "`muted`."));
   add(AlertAction::add, kind.add_route("Adds a rule."));
   add(AlertAction::mute,
-      kind.key_route("POST", "/api/v1/alerts/mute", "mute", "Stops a rule's messages for a time.")
+      kind.key_route("POST", "/api/v1/alerts/mute", "mute",
+                     "Stops a rule's messages for a time. A [help desk](security.md#give-a-help-desk-a-login) may call "
+                     "it too.")
           .field("seconds", field::integer.between(0, Codec<InSeconds>::kSecondsMax).required(), "0 ends the muting.")
           .field("tags", field::string.map().or_null(), "Only the series with these tags.")
           .example(R"({"name": "health", "seconds": 3600})"));

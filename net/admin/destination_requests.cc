@@ -89,7 +89,7 @@ Status put_destination(setup::Draft& draft, const JsonBody& body) {
   const auto former = alerts::find_destination(draft.entries(), destination.name);
   destination.id = draft.new_id();
   destination.is_paused = former && former->is_paused;
-  return draft.set(alerts::plan_destination(draft.entries(), std::move(destination), true));
+  return draft.set(alerts::plan_destination(draft.entries(), std::move(destination), true, draft.room()));
 }
 
 Status remove_listed_destination(setup::Draft& draft, const JsonBody& listed) {

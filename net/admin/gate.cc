@@ -6,6 +6,7 @@
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/catalog/catalog.h"
+#include "core/catalog/help_desk.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/catalog/logins/base64.h"
 #include "core/catalog/logins/logins.h"
@@ -91,6 +92,13 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
   if (!credentials && !by_parameters) who = by_cookie(request);
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
     co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
+  if (who && (need == Need::listing_sites || need == Need::muting_alerts)) {
+    const HelpDeskTask& task = need == Need::listing_sites ? kListingSites : kMutingAlerts;
+    if (!task.is_open_to(*schema, who->role))
+      co_return std::unexpected(refuse(
+          403,
+          who->name + " is not an administrator, and this request requires one, or the permission " + task.grant()));
+  }
   co_return who;
 }
 
@@ -170,6 +178,8 @@ Response Gate::tell(const Request& request) {
                             {"role", session->identity.name},
                             {"administrator", is_superuser(*schema, session->identity.role)},
                             {"may_create", may_create_tables(*schema, session->identity.role)},
+                            {"may_list_sites", kListingSites.is_open_to(*schema, session->identity.role)},
+                            {"may_mute", kMutingAlerts.is_open_to(*schema, session->identity.role)},
                             {"token", session->token}})};
 }
 

@@ -28,7 +28,12 @@ enum class Need : uint8_t {
   login,            // whoever has logged in
   administrator,    // a superuser
   login_or_device,  // a device token will do, too; a route asks for it with RouteSpec::for_devices()
+  listing_sites,    // an administrator, or a help desk with that grant (core/catalog/help_desk.h)
+  muting_alerts,    // likewise
 };
+constexpr bool is_administrative(Need need) {
+  return need == Need::administrator || need == Need::listing_sites || need == Need::muting_alerts;
+}
 
 bool may_create_tables(const Schema& schema, RoleId role);  // in some keyspace, or in a new one
 

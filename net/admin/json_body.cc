@@ -146,7 +146,7 @@ Result<std::vector<std::string>> check_input(const RouteSpec& spec, const Reques
       query[std::string(parameter.name)] = parameter_value(parameter.type.kind, *text);
   TRY(query, InputChecker(false, warnings).object(spec.parameters, query, ""));
   // A route without fields parses no body for a caller who may be anonymous.
-  if (!spec.body_type.empty() || (spec.fields.empty() && spec.need != Need::administrator)) return warnings;
+  if (!spec.body_type.empty() || (spec.fields.empty() && !is_administrative(spec.need))) return warnings;
 
   JsonBody given = request.body.empty() ? JsonBody::object() : parse_json(request.body);
   if (!given.is_object()) {

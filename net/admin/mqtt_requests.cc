@@ -100,7 +100,8 @@ Status put_mqtt_rule(setup::Draft& draft, const JsonBody& body) {
   TRY(const MqttRule named, ingest::with_existing_names(draft.schema(), wanted.applied_to({})));
   const TableRef table = draft.schema().table(named.keyspace, named.table);
   const MqttRule rule = ingest::with_defaults(named, given_unknown_members(wanted), draft.entries(), table);
-  if (!ingest::find_rule(draft.entries(), rule.filter)) TRY_STATUS(ingest::plan_new_rule(draft.entries(), rule));
+  if (!ingest::find_rule(draft.entries(), rule.filter))
+    TRY_STATUS(ingest::plan_new_rule(draft.entries(), rule, draft.room()));
   TRY_STATUS(ingest::check_other_rules(draft.entries(), rule));
   TRY_STATUS(ingest::check_rule_format(rule, draft.format()));
   TRY_STATUS(ingest::check_share_format(draft.entries(), rule, draft.format()));

@@ -2,6 +2,7 @@
 #include "net/admin/overview_json.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "core/base/json.h"
@@ -37,6 +38,7 @@ constexpr Field kTileViewMembers[] = {{"name", field::string.required()},
                                       {"error", field::string.required()},
                                       {"warnings", field::string.list().required()},
                                       {"alarms", field::object(kTileAlarmShape).list().required()},
+                                      {"total", field::boolean},
                                       {"chart", field::object(kTileChartShape)},
                                       {"lines", field::object(kTileLineShape).list().required()}};
 constexpr Shape kTileViewShape{"TileView", kTileViewMembers};
@@ -47,6 +49,9 @@ constexpr Shape kOverviewShape{"Overview", kOverviewMembers};
 
 namespace {
 
+// Later tiles keep their values and alarms. Every display gets the response every few seconds.
+constexpr size_t kOverviewPointsMax = 64'000;
+
 const std::vector<overview::Point>& tile_points(const overview::TileView& view, const overview::Line& line) {
   if (!view.windows) return line.points;
   const auto found = std::ranges::find_if(view.windows->all, [&line](const overview::Line& other) {
@@ -55,7 +60,7 @@ const std::vector<overview::Point>& tile_points(const overview::TileView& view, 
   return found == view.windows->all.end() ? line.points : found->points;
 }
 
-std::string tile_line_json(const overview::TileView& view, const overview::Line& line) {
+std::string tile_line_json(const overview::TileView& view, const overview::Line& line, bool is_drawn) {
   JsonBody json;
   json["series"] = line.subject;
   json["column"] = line.column;
@@ -64,7 +69,8 @@ std::string tile_line_json(const overview::TileView& view, const overview::Line&
   json["text"] = line.text ? JsonBody(*line.text) : JsonBody();
   json["pace_ms"] = line.pace_ms;
   JsonBody& points = json["points"] = JsonBody::array();
-  for (const overview::Point& point : tile_points(view, line)) {
+  const std::span<const overview::Point> all = tile_points(view, line);
+  for (const overview::Point& point : is_drawn || all.empty() ? all : all.last(1)) {
     JsonBody& numbers = points.emplace_back();
     numbers.push_back(point.time_ms);
     numbers.push_back(point.value);
@@ -87,7 +93,10 @@ std::vector<std::string> tile_warnings(const overview::TileView& view) {
   return warnings;
 }
 
-void append_tile_view(const overview::TileView& view, std::string& out) {
+void append_tile_view(const overview::TileView& view, size_t& points, std::string& out) {
+  const bool is_drawn = points < kOverviewPointsMax;
+  if (view.latest)
+    for (const overview::Line& line : view.latest->all) points += tile_points(view, line).size();
   JsonBody json;
   json["name"] = view.tile.name;
   json["label"] = view.tile.label;
@@ -95,6 +104,8 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
   json["read_ms"] = view.latest ? JsonBody(view.latest->read_ms) : JsonBody();
   json["error"] = view.error.empty() && view.is_overdue ? "the node is still reading newer values" : view.error;
   json["warnings"] = tile_warnings(view);
+  if (!is_drawn && view.tile.is_chart)
+    json["warnings"].push_back("the page has too many charts, so this one shows only its last window");
   json["alarms"] = JsonBody::array();
   for (const overview::Alarm& alarm : view.alarms) {
     JsonBody& one = json["alarms"].emplace_back();
@@ -103,6 +114,7 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
     one["series"] = alarm.subjects;
     one["muted"] = alarm.is_muted;
   }
+  if (view.tile.is_total) json["total"] = true;
   if (view.tile.is_chart) {
     JsonBody& chart = json["chart"];
     chart["range_ms"] = view.tile.range_seconds * 1000;
@@ -114,7 +126,7 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
   out.append(head, 0, head.rfind('}')) += R"(,"lines":[)";
   if (view.latest)
     for (const overview::Line& line : view.latest->all)
-      out += (out.ends_with('[') ? "" : ",") + tile_line_json(view, line);
+      out += (out.ends_with('[') ? "" : ",") + tile_line_json(view, line, is_drawn);
   out += "]}";
 }
 
@@ -122,7 +134,8 @@ void append_tile_view(const overview::TileView& view, std::string& out) {
 
 std::string overview_json(const std::vector<overview::TileView>& views, int64_t now_ms) {
   std::string out = R"({"now_ms":)" + std::to_string(now_ms) + R"(,"tiles":[)";
-  for (const overview::TileView& view : views) append_tile_view(view, out += out.ends_with('[') ? "" : ",");
+  size_t points = 0;
+  for (const overview::TileView& view : views) append_tile_view(view, points, out += out.ends_with('[') ? "" : ",");
   return out + "]}\n";
 }
 

@@ -43,8 +43,15 @@ struct TilesListing {
 };
 
 Status drop_chart_settings(JsonBody& /*body*/, const overview::Tile& /*former*/, overview::Tile& tile) {
-  if (!tile.is_chart)
-    tile = {tile.name, tile.label, tile.unit, tile.position, tile.keyspace, tile.table, tile.columns, tile.series};
+  if (tile.is_chart) return {};
+  overview::Tile kept{tile.name,     tile.label, tile.unit,    tile.position,
+                      tile.keyspace, tile.table, tile.columns, tile.series};
+  kept.is_total = tile.is_total;
+  if (tile.is_total) {
+    kept.group_by = tile.group_by;
+    kept.groups = tile.groups;
+  }
+  tile = std::move(kept);
   return {};
 }
 
@@ -65,19 +72,20 @@ Task<Response> show_display(Node& node, const Call& call, RoleId /*role*/) {
   co_return co_await show_overview(node, call, kNodeItself);
 }
 
-Result<SetEntry> plan_tile_change(const Call& call, const CatalogEntries& entries, FormatVersion active) {
+Result<SetEntry> plan_tile_change(const Call& call, const CatalogEntries& entries, const EntryRoom& room) {
   const std::string name = string_of(call.body, "name");
   if (call.spec.method == "DELETE") return overview::plan_tile_removal(entries, name);
   const bool changes = is_set(call.body, "change");
   TRY(const overview::Tile former, changes ? overview::find_tile(entries, name) : overview::Tile{});
   TRY(overview::Tile tile, put(kTileEditing, call.body, former));
-  return overview::plan_tile(entries, active, std::move(tile), changes || is_set(call.body, "replace"));
+  return overview::plan_tile(entries, room.active, std::move(tile), changes || is_set(call.body, "replace"),
+                             room.memory_bytes);
 }
 
 Task<Response> act_on_tiles(Node& node, const Call& call, RoleId role) {
   Catalog& catalog = node.catalog();
   EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
-    return plan_tile_change(call, entries, catalog.format());
+    return plan_tile_change(call, entries, {catalog.format(), node.info().memory_bytes});
   };
   if (call.spec.method != "GET")
     if (const Status changed = co_await change_entry(catalog, "a tile", std::move(plan)); !changed)
@@ -98,7 +106,8 @@ Task<Response> act_on_display_links(Node& node, const Call& call, RoleId /*role*
   EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
     const std::string name = string_of(call.body, "name");
     if (!creates) return overview::plan_link_removal(entries, name);
-    return overview::plan_link(entries, catalog.format(), name, overview::link_for(secret, node.env().clock.wall()));
+    return overview::plan_link(entries, catalog.format(), name, overview::link_for(secret, node.env().clock.wall()),
+                               node.info().memory_bytes);
   };
   if (call.spec.method != "GET")
     if (const Status changed = co_await change_entry(catalog, "a display link", std::move(plan)); !changed)
@@ -131,7 +140,8 @@ RouteSpec display_link_spec(std::string_view method, std::string_view help) {
 
 Status put_tile(setup::Draft& draft, const JsonBody& body) {
   TRY(overview::Tile tile, put(kTileEditing, body));
-  return draft.set(overview::plan_tile(draft.entries(), draft.format(), std::move(tile), true));
+  return draft.set(
+      overview::plan_tile(draft.entries(), draft.format(), std::move(tile), true, draft.room().memory_bytes));
 }
 
 Status remove_tile(setup::Draft& draft, const JsonBody& listed) {
@@ -174,7 +184,8 @@ void add_overview_requests(Routes& routes, Node& node) {
           .returns(
               "`now_ms` and `tiles`, each with `name`, `label`, `unit`, `read_ms` (null until it has been read), "
               "`error`, "
-              "`warnings`, `alarms`, perhaps `chart`, and `lines`. A line has `series`, `column`, the `time_ms` and "
+              "`warnings`, `alarms`, perhaps `chart` or `total`, and `lines`. A line has `series`, `column`, the "
+              "`time_ms` and "
               "the "
               "`value` or `text` of its latest reading, `pace_ms` and `points`. A point is a list of a time, a value "
               "and perhaps a minimum and a maximum."));

@@ -35,18 +35,19 @@ Task<Response> show_openapi(const Routes& routes) { co_return Response{.body = o
 Task<Response> show_reference(const Routes& routes) {
   Json json = {{"routes", Json::array()}, {"metrics", Json::array()}};
   for (const auto& [section, spec] : routes.documented())
-    json["routes"].push_back({{"section", section},
-                              {"method", spec->method},
-                              {"path", spec->path},
-                              {"access", kNeedNames[static_cast<size_t>(spec->need)]},
-                              {"devices", spec->device_filter != nullptr},
-                              {"exposure", kExposureNames[static_cast<size_t>(spec->exposure)]},
-                              {"help", spec->help},
-                              {"parameters", inputs_json(spec->parameters)},
-                              {"fields", inputs_json(spec->fields)},
-                              {"strict", spec->strict_if != nullptr ? spec->strict_if->words : ""},
-                              {"example", spec->example_body},
-                              {"returns", spec->response}});
+    json["routes"].push_back(
+        {{"section", section},
+         {"method", spec->method},
+         {"path", spec->path},
+         {"access", kNeedNames[static_cast<size_t>(is_administrative(spec->need) ? Need::administrator : spec->need)]},
+         {"devices", spec->device_filter != nullptr},
+         {"exposure", kExposureNames[static_cast<size_t>(spec->exposure)]},
+         {"help", spec->help},
+         {"parameters", inputs_json(spec->parameters)},
+         {"fields", inputs_json(spec->fields)},
+         {"strict", spec->strict_if != nullptr ? spec->strict_if->words : ""},
+         {"example", spec->example_body},
+         {"returns", spec->response}});
   for (const MetricDescription& metric : describe_metrics())
     json["metrics"].push_back({{"section", metric.section},
                                {"when", metric.when},

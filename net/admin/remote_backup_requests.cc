@@ -64,7 +64,8 @@ void serialize(Archive& archive, BackupOutcome& outcome) {
   archive(shown("kind", kKindNames[static_cast<size_t>(outcome.kind)]), shown("name", outcome.name),
           shown("destination", outcome.destination), shown("files", outcome.counts.files),
           shown("bytes", outcome.counts.bytes), shown("transferred_bytes", outcome.counts.moved_bytes),
-          shown("notes", outcome.notes), shown("problem", outcome.error));
+          shown("notes", outcome.notes), shown("problem", outcome.error),
+          shown("ended_ms", outcome.ended.raw / 1000).only_if(outcome.ended.raw != 0));
 }
 
 namespace {
@@ -115,7 +116,7 @@ Result<BackupTarget> target_of(const Json& body) {
   return target;
 }
 
-// For reading, a schedule can supply its account and key.
+// A schedule can supply its account and key.
 Result<BackupTarget> source_of(const Json& body, Node& node) {
   TRY(BackupTarget target, target_of(body));
   const auto is_scheduled = flag_of(body, "scheduled");
@@ -128,7 +129,7 @@ Result<BackupTarget> source_of(const Json& body, Node& node) {
 Result<BackupJob> job_of(const Json& body, BackupKind kind, Node& node) {
   BackupJob job{.kind = kind};
   RestoreRequest& request = job.request;
-  TRY(job.target, kind == BackupKind::restore ? source_of(body, node) : target_of(body));
+  TRY(job.target, source_of(body, node));
   request.snapshot = string_of(body, "name");
   request.keyspace = string_of(body, "keyspace");
   request.table = string_of(body, "table");
@@ -317,17 +318,20 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .responds(schedules.listing)
           .returns(
               "`running` (null, or `kind`, `name`, `destination`, `step`, `nodes` and this node's `percent`), `last` "
-              "(the previous job, with its `problem`) and `schedules`, each with `destination`, `every_seconds`, "
+              "(the previous job, with its `problem` and `ended_ms`) and `schedules`, each with `destination`, "
+              "`every_seconds`, "
               "`keep`, "
               "`encrypted`, `last_backup`, `seconds_since_success`, `seconds_until_due`, `overdue` and `problem`."),
       show_status);
   add(of_backup("POST", "/api/v1/remote-backups", "Backs up the ring to a directory or an S3 bucket.")
+          .field("scheduled", field::boolean, kScheduledHelp)
           .field("keyspace", field::string, "Default: all keyspaces, with roles, grants and uplinks.")
           .field("table", field::string, "Requires `keyspace`. Default: all tables."),
       job(BackupKind::backup));
   add(of_backup("DELETE", "/api/v1/remote-backups", "Deletes a backup at a destination.").strict(),
       job(BackupKind::remove));
-  add(of_backup("POST", "/api/v1/remote-backups/verify", "Reads and checks every byte of a backup."),
+  add(of_backup("POST", "/api/v1/remote-backups/verify", "Reads and checks every byte of a backup.")
+          .field("scheduled", field::boolean, kScheduledHelp),
       job(BackupKind::verify));
   add(of_backup("POST", "/api/v1/remote-backups/restore",
                 "Restores a backup on this ring, merging it with the current data.")

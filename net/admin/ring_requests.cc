@@ -25,6 +25,7 @@
 #include "net/admin/answers.h"
 #include "net/admin/hung_disk.h"
 #include "net/admin/json_body.h"
+#include "net/admin/node_names.h"
 #include "net/admin/ring_health.h"
 #include "net/admin/version_report.h"
 
@@ -80,8 +81,9 @@ void add_place(const RingNode& entry, Json& json) {
   if (entry.state > RingNode::State::normal && entry.state != RingNode::State::joined) json["state"] = "leaving";
 }
 
-Task<Response> show_ring(Node& node, std::string warning = "") {
+Task<Response> show_ring(Node& node, std::string warning = "", NodeNames* names = nullptr) {
   const RingRef ring = co_await node.catalog().ring();
+  if (ring && names != nullptr) co_await names->refresh(ring);
   Json own = co_await own_facts(node);
   const RingVersions versions = node.version_gate().versions();
   const Json format = format_json(node.version_gate());
@@ -115,6 +117,7 @@ Task<Response> show_ring(Node& node, std::string warning = "") {
     if (Peers* const peers = node.membership().peers(); peers != nullptr && peers->fence().has_failing_log(entry.id))
       json["trouble"] = "its disk hangs or fails";
     add_place(entry, json);
+    if (names != nullptr && !names->of(entry.id).empty()) json["node_name"] = names->of(entry.id);
     if (auto name = member_name(*node.catalog().entries(), entry.id); !name.empty()) json["advertised_name"] = name;
     add_node_version(versions, entry.id, json);
     json["owns"] = all > 0 ? owned[i] / all : 0;
@@ -236,7 +239,9 @@ Task<Response> let_go(const Call& call, Node& node) {
 
 }  // namespace
 
-void add_ring_requests(Routes& routes, Node& node) {
+void add_ring_requests(Routes& routes, Routes& for_peers, Node& node) {
+  const auto names = std::make_shared<NodeNames>(node);
+  names->add_to(for_peers);
   routes.add(
       RouteSpec("GET", "/api/v1/ring", Need::login, "Lists the ring's nodes as this node sees them.")
           .exposed_for(Exposure::monitoring)
@@ -245,7 +250,8 @@ void add_ring_requests(Routes& routes, Node& node) {
               "`host_id`, `data_center`, `rack`, `state` (`up`, `full`, `down`, `joining`, `replacing` or "
               "`leaving`), `since_ms`, `owns` (its share of all copies, 0 to 1), `rows` (the share of the rows that it "
               "has a copy of), "
-              "`votes` and, where they apply, `advertised_name`, `progress`, `moves_tokens` and `trouble`. A ring of "
+              "`votes` and, where they apply, `node_name` (its `--name`), `advertised_name`, `progress`, "
+              "`moves_tokens` and `trouble`. A ring of "
               "several nodes has "
               "`imbalance` (the largest relative distance from an even share), `rebalancing` and `waits_for` (the down "
               "nodes that hold up a topology change), and `stalled_replacement` if that change is a replacement. "
@@ -254,7 +260,7 @@ void add_ring_requests(Routes& routes, Node& node) {
               "A node whose release is known has `version` and `format_supported`. The responding node adds "
               "`memory_limit`, `disk_total` and `disk_used`. `format` has the ring's `active` format version, the "
               "`target` and `blockers` of a `pending` upgrade, `automatic_in_seconds` and a `summary`."),
-      [&node](const Request&) { return show_ring(node); });
+      [&node, names](const Request&) { return show_ring(node, "", names.get()); });
   routes.add(RouteSpec("POST", "/api/v1/ring", Need::administrator, "Starts removing a node from the ring.")
                  .field("leaves", field::string.required(),
                         "Address or ID of a dead node, or an empty string to decommission this node.")

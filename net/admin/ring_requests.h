@@ -13,6 +13,6 @@
 namespace ringlet::http {
 
 // All outlive every request.
-void add_ring_requests(Routes& routes, Node& node);
+void add_ring_requests(Routes& routes, Routes& for_peers, Node& node);
 
 }  // namespace ringlet::http

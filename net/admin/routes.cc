@@ -42,7 +42,7 @@ void Routes::add(RouteSpec spec, CallHandler handler) {
 
 void Routes::add_for_caller(RouteSpec spec, CallersHandler handler) {
   MUST(!spec.help.empty() && !spec.response.empty());
-  MUST(spec.need != Need::login_or_device && (spec.need != Need::administrator || spec.device_filter == nullptr));
+  MUST(spec.need != Need::login_or_device && (!is_administrative(spec.need) || spec.device_filter == nullptr));
   MUST(spec.fields.empty() == spec.example_body.empty());
   const std::string_view path = spec.path;
   insert(path, std::move(spec), std::move(handler));
@@ -134,7 +134,7 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   } else {
     response = refuse(warnings.error());
   }
-  if (changed_ && spec.need == Need::administrator && spec.method != "GET") changed_(spec, request, *who, response);
+  if (changed_ && is_administrative(spec.need) && spec.method != "GET") changed_(spec, request, *who, response);
   co_return response;
 }
 

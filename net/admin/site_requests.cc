@@ -235,7 +235,9 @@ Task<Response> answer_hub(const Call& call, HubClient* client) {
 }  // namespace
 
 void add_site_requests(Routes& routes, Node& node, const CertificateKeeper& keeper) {
-  routes.add(RouteSpec("GET", "/api/v1/sites", Need::administrator, "Lists a hub's [sites](hub.md), worst first.")
+  routes.add(RouteSpec("GET", "/api/v1/sites", Need::listing_sites,
+                       "Lists a hub's [sites](hub.md), worst first. A [help "
+                       "desk](security.md#give-a-help-desk-a-login) may call it too.")
                  .parameter("find", field::string, "Part of the name.")
                  .parameter("count", field::integer, "The most sites to return.")
                  .responds(field::object(kSitesShape))

@@ -1,4 +1,4 @@
-// The TLS context is made for each request, because the system's CAs take most of a MiB once parsed. Only a heartbeat keeps its client.
+// The TLS context is made for each request, because the system's CAs take most of a MiB once parsed. Only the first heartbeats keep their clients.
 #include "net/client/alert_sender.h"
 
 #include <list>
@@ -16,8 +16,9 @@
 namespace ringlet::client {
 namespace {
 
-constexpr size_t kRunningRequestsMax = 2 * alerts::kDestinationsMax;  // a delivery and a test for each
-constexpr std::chrono::seconds kReasonWait{2};                        // for the body of a refusal
+constexpr size_t kRunningRequestsMax = 2 * alerts::kDeliveriesMax;
+constexpr size_t kKeptClientsMax = alerts::kDestinationsLeast;
+constexpr std::chrono::seconds kReasonWait{2};  // for the body of a refusal
 
 // It never fails, because the status has arrived, and a body without a length ends only with the connection.
 Task<std::string> start_of_body(HttpResponse& response) {
@@ -43,7 +44,8 @@ class AlertSender final : public alerts::Sender {
     }
     const auto running = running_.emplace(running_.end(), request.to.name);
     Executor& home = *Executor::current();
-    const bool keeps = request.to.format == alerts::Format::heartbeat;
+    const bool keeps = request.to.format == alerts::Format::heartbeat &&
+                       (kept_.size() < kKeptClientsMax || kept_.contains(request.to.name));
     const uint64_t generation = generation_;
     std::unique_ptr<HttpClient> client = keeps ? std::move(kept_[request.to.name]) : nullptr;
     co_await thread_->hop();

@@ -61,12 +61,14 @@ class OverviewFeature final : public Feature {
   }
 
   Task<Status> pin(Node& node) const {
-    const overview::Tile tile{.name = "tile",
-                              .keyspace = "k",
-                              .table = "t",
-                              .columns = {column_},
-                              .series = {overview::SeriesKey{{scene_.key(), series_}}},
-                              .is_chart = scene_.plan["overview"] == "a chart"};
+    const overview::Tile tile{
+        .name = "tile",
+        .keyspace = "k",
+        .table = "t",
+        .columns = {column_},
+        .series = {overview::SeriesKey{{scene_.key(), series_}}},
+        .is_chart = scene_.plan["overview"] == "a chart",
+        .is_total = scene_.plan["overview"] == "a total" && node.catalog().format() >= overview::kTotalsFormat};
     return change_entry(node.catalog(), "a tile", [tile](const Schema&, const CatalogEntries& entries) {
       return overview::plan_tile(entries, kNewestFormat, tile, false);
     });

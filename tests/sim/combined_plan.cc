@@ -121,7 +121,7 @@ std::vector<Dimension> scene_dimensions() {
       {kScene, "write ttl", {kUnset, kUnset, "20", "600"}},
       {kScene, "pause ms", {"0", "2"}},
 
-      {kScene, "overview", {kUnset, kUnset, kUnset, kUnset, "a value", "a chart"}},
+      {kScene, "overview", {kUnset, kUnset, kUnset, "a total", "a value", "a chart"}},
       {kScene, "alerts", {kUnset, kUnset, kUnset, "yes", "with outages"}},
 
       {kScene, "rollup", {kUnset, "from the start", "from the start", "later"}},

@@ -101,7 +101,7 @@ void record_revocations(const CatalogState& before, std::vector<CatalogChange>& 
   // In a full catalog, the oldest ones make room.
   for (; !revocations->empty(); trim_revocations(*revocations, revocations->size() * 7 / 8)) {
     SetEntry record{kRevocationsEntry, encode_revocations(*revocations)};
-    if (!with_entry(*after->entries, record)) continue;
+    if (!with_entry(*after->entries, record, after->format)) continue;
     changes.emplace_back(std::move(record));
     return;
   }

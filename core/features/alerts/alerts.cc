@@ -3,8 +3,11 @@
 #include "core/features/alerts/alerts.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 
 #include "core/catalog/catalog_retry.h"
+#include "core/catalog/entry_limits.h"
 #include "core/features/alerts/dispatcher.h"
 #include "core/features/alerts/edits.h"
 #include "core/features/alerts/history.h"
@@ -83,7 +86,7 @@ class AlertService final : public Alerts {
     destination.id = new_id(node_.env());
     return edit([=, this](const Schema&, const CatalogEntries& all) -> Result<SetEntry> {
       TRY_STATUS(require_format(node_.catalog().format(), format_needed_by(destination), "such a destination"));
-      return plan_destination(all, destination, replaces);
+      return plan_destination(all, destination, replaces, room());
     });
   }
   Task<Status> remove_destination(std::string name) override {
@@ -97,7 +100,7 @@ class AlertService final : public Alerts {
     rule.created_ms = now().ms;
     return edit([=, this](const Schema& schema, const CatalogEntries& all) -> Result<SetEntry> {
       TRY_STATUS(require_format(node_.catalog().format(), format_needed_by(rule), "such a rule"));
-      TRY(SetEntry entry, plan_rule(all, rule, replaces));
+      TRY(SetEntry entry, plan_rule(all, rule, replaces, room()));
       TRY_STATUS(check_against(rule, schema));
       return entry;
     });
@@ -182,6 +185,8 @@ class AlertService final : public Alerts {
 
   // --- settings ---
 
+  EntryRoom room() const { return {node_.catalog().format(), node_.info().memory_bytes}; }
+
   Status check_available() const {
     if (is_passive()) return invalid("a witness or an export-only node has no alerts: use a data node");
     return require_format(node_.catalog().format(), kAlertsFormat, "an alert");
@@ -198,13 +203,15 @@ class AlertService final : public Alerts {
     const bool was_active = is_active();
     const CatalogEntriesRef entries = node_.catalog().entries();
     const std::vector<Rule> former_rules = std::exchange(rules_, rules_in(*entries));
+    rules_by_id_.clear();
+    for (const Rule& rule : rules_) rules_by_id_.emplace(rule.id, &rule);
     if (peers_.is_evaluating())
       for (const Rule& former : former_rules) {
-        const auto rule = std::ranges::find(rules_, former.id, &Rule::id);
-        if (rule == rules_.end())
+        const auto rule = rules_by_id_.find(former.id);
+        if (rule == rules_by_id_.end())
           ledger_.end_rule(former, now().ms);
         else
-          ledger_.change_destinations(former, *rule, now().ms);
+          ledger_.change_destinations(former, *rule->second, now().ms);
       }
     const std::vector<Destination> destinations = destinations_in(*entries);
     if (ledger_.configure(rules_, destinations)) peers_.ask_for_everything();
@@ -243,17 +250,19 @@ class AlertService final : public Alerts {
   Overview overview_with(const Overview& details) const {
     Overview overview = local_overview();
     NewestChanges firing(kListedMax);
+    std::map<Id, const RuleStatus*> their_rules;
+    for (const RuleStatus& theirs : details.rules) their_rules[theirs.rule.id] = &theirs;
     for (RuleStatus& ours : overview.rules) {
-      for (const RuleStatus& theirs : details.rules)
-        if (theirs.rule.id == ours.rule.id)
-          ours = {ours.rule,   ours.is_muted, theirs.evaluated_ms, theirs.series,     theirs.pending,
-                  ours.firing, theirs.error,  theirs.skipped_rows, ours.ignores_hours};
+      if (const RuleStatus* const theirs = their_rules[ours.rule.id])
+        ours = {ours.rule,   ours.is_muted, theirs->evaluated_ms, theirs->series,    theirs->pending,
+                ours.firing, theirs->error, theirs->skipped_rows, ours.ignores_hours};
       for_each_firing(ours.rule, [&firing](const Change& change) { firing.add(change); });
     }
     overview.firing = firing.take();
+    std::map<std::string_view, const DestinationStatus*> their_destinations;
+    for (const DestinationStatus& theirs : details.destinations) their_destinations[theirs.name] = &theirs;
     for (DestinationStatus& ours : overview.destinations)
-      for (const DestinationStatus& theirs : details.destinations)
-        if (theirs.name == ours.name) ours.attempts = theirs.attempts;
+      if (const DestinationStatus* const theirs = their_destinations[ours.name]) ours.attempts = theirs->attempts;
     return overview;
   }
 
@@ -300,8 +309,7 @@ class AlertService final : public Alerts {
     if (is_active()) {
       exchanging_.run_by(clock_.now() + Peers::kExchangeEvery);
       // So many alerts take more than the slack of the memory plan.
-      if (ledger_.alert_count() > node_.info().memory_bytes / kMemoryPerSeries / 4)
-        node_.service<CacheLoan>().request();
+      if (ledger_.item_count() > node_.info().memory_bytes / kMemoryPerSeries / 4) node_.service<CacheLoan>().request();
       if (watches_tables()) co_await disks_.look();
       co_await peers_.step();
     } else {
@@ -319,8 +327,9 @@ class AlertService final : public Alerts {
   // Returns the evaluations that are due, by their table. Health rules have none, and so come first.
   std::map<std::string, std::vector<Evaluation*>> plan_pass() {
     std::erase_if(evaluations_, [this](const auto& entry) {
-      const auto rule = std::ranges::find(rules_, entry.first, &Rule::id);
-      return !peers_.is_evaluating() || rule == rules_.end() || rule->created_ms != entry.second.rule.created_ms;
+      const auto rule = rules_by_id_.find(entry.first);
+      return !peers_.is_evaluating() || rule == rules_by_id_.end() ||
+             rule->second->created_ms != entry.second.rule.created_ms;
     });
     std::map<std::string, std::vector<Evaluation*>> due;
     const Instant now = clock_.now();
@@ -445,6 +454,7 @@ class AlertService final : public Alerts {
   Peers peers_{node_, ledger_};
   DiskWatch disks_{node_};
   std::vector<Rule> rules_;
+  std::map<Id, const Rule*> rules_by_id_;
   const size_t series_max_ = series_limit(node_.info().memory_bytes);
   SeriesRoom series_room_{series_max_, node_.info().memory_bytes / 16 * 7, series_max_ < series_limit(SIZE_MAX)};
   SeriesRoom findings_room_{std::min(kFindingsMax, series_max_ / 3), SIZE_MAX, series_max_ / 3 < kFindingsMax};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/catalog/entry_limits.h"
 #include "core/features/alerts/body_template.h"
 #include "core/features/alerts/mail.h"
 
@@ -25,7 +26,8 @@ void destination_fields(Fields& f, Destination& d) {
 }
 
 void restore_destinations(const EntryRestore& restore) {
-  size_t room = kDestinationsMax - std::min(kDestinationsMax, destinations_in(restore.existing).size());
+  const size_t most = EntryRoom{restore.active}.limit(kDestinationsLeast);
+  size_t room = most - std::min(most, count_under(restore.existing, kDestinationPrefix));
   for (Destination& one : destinations_in(restore.backup)) {
     one.is_paused |= !restore.takes_over;
     // An earlier restore of the same backup has left it paused.

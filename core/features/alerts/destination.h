@@ -12,7 +12,8 @@
 namespace ringlet::alerts {
 
 inline constexpr std::string_view kDestinationPrefix = "alert-to/";
-inline constexpr size_t kDestinationsMax = 16, kRecipientsMax = 20;
+inline constexpr size_t kDestinationsLeast = 16;  // the limit with any memory (core/catalog/entry_limits.h)
+inline constexpr size_t kRecipientsMax = 20;
 inline constexpr FormatVersion kDeliveryFormat{4}, kAnyResponseFormat{5};
 inline constexpr int64_t kDefaultHoldMillis = 60'000;  // longer than Alertmanager's default group_wait
 

@@ -1,6 +1,10 @@
 // A request owns its courier, because the destination may be removed while it runs.
 #include "core/features/alerts/dispatcher.h"
 
+#include <algorithm>
+#include <map>
+#include <string_view>
+
 #include "core/catalog/catalog.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/uplink/records.h"
@@ -8,6 +12,8 @@
 
 namespace ringlet::alerts {
 namespace {
+
+constexpr size_t kListedAttemptsMax = 2000;
 
 // The mail client limits each step as RFC 5321 says, so this limits only their sum. Somebody waits for a test.
 Duration timeout_for(Format format) { return seconds(format == Format::email ? 1800 : 10); }
@@ -32,10 +38,10 @@ void Dispatcher::configure(const std::vector<Destination>& destinations) {
   Bytes heartbeats;
   auto former = std::exchange(couriers_, {});
   // Otherwise a correction would wait for minutes behind a silent mail server.
-  for (const auto& [name, courier] : former) {
-    const auto kept = std::ranges::find(destinations, name, &Destination::name);
-    if (sender_ && (kept == destinations.end() || kept->url != courier->destination().url)) sender_->abandon(name);
-  }
+  std::map<std::string_view, std::string_view> urls;
+  for (const Destination& destination : destinations) urls[destination.name] = destination.url;
+  for (const auto& [name, courier] : former)
+    if (sender_ && urls[name] != courier->destination().url) sender_->abandon(name);
   for (const Destination& destination : destinations) {
     std::shared_ptr<Route>& courier = couriers_[destination.name] = former[destination.name];
     if (!courier || courier->destination().id != destination.id) courier = std::make_shared<Route>(ledger_);
@@ -62,7 +68,12 @@ Task<void> Dispatcher::join() { co_await requests_.join(); }
 
 std::vector<DestinationStatus> Dispatcher::statuses() const {
   std::vector<DestinationStatus> all;
-  for (const auto& [name, courier] : couriers_) all.push_back(courier->status());
+  // The evaluating node sends these to a peer in one message.
+  const size_t attempts_max = std::max<size_t>(1, kListedAttemptsMax / std::max<size_t>(1, couriers_.size()));
+  for (const auto& [name, courier] : couriers_) {
+    auto& attempts = all.emplace_back(courier->status()).attempts;
+    if (attempts.size() > attempts_max) attempts.resize(attempts_max);
+  }
   return all;
 }
 
@@ -135,6 +146,7 @@ Task<void> Dispatcher::carry(std::shared_ptr<Route> courier, Request request) {
   relay.only = request.only;
   const Format format = request.to.format;
   const std::string url = courier->destination().url;
+  places_.take(url);
   Reply reply;
   Attempt attempt = co_await send(std::move(request), timeout_for(format), reply);
   // A peer would repeat a refused login. After a change of the URL, the next request comes sooner.
@@ -149,6 +161,7 @@ Task<void> Dispatcher::carry(std::shared_ptr<Route> courier, Request request) {
     else
       reply.reason = own_reason;
   }
+  places_.give_back(url);
   courier->finish(std::move(attempt), clock_.now(), reply);
   on_progress_();
   task_.wake();
@@ -158,8 +171,15 @@ void Dispatcher::step(std::span<const Rule> rules, uint64_t released) {
   if (!peers_.is_evaluating() || couriers_.empty()) return;
   const HealthMonitor& health = node_.service<HealthMonitor>();
   const Courier::Situation situation{now(), rules, origin(), released, health.healthy() && health.latest().healthy()};
-  for (const auto& [name, courier] : couriers_) {
-    if (auto request = courier->next(situation)) requests_.spawn(carry(courier, *std::move(request)));
+  auto turn = couriers_.upper_bound(last_started_);
+  for (size_t left = couriers_.size(); left > 0; --left, ++turn) {
+    if (turn == couriers_.end()) turn = couriers_.begin();
+    const auto& [name, courier] = *turn;
+    if (!places_.has_place_for(courier->destination().url)) continue;  // the end of a delivery wakes the task
+    if (auto request = courier->next(situation)) {
+      last_started_ = name;
+      requests_.spawn(carry(courier, *std::move(request)));
+    }
     task_.run_by(courier->due());
   }
 }

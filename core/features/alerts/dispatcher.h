@@ -1,7 +1,7 @@
 // Dispatcher: makes the requests that the couriers decide on, from this node or through a peer. On shard 0's executor.
 //
 // Always holds
-//   - no destination waits for another
+//   - a destination waits for another only if there are many (delivery_places.h), and then they take turns
 //   - only the evaluating node starts a delivery
 #pragma once
 
@@ -12,6 +12,7 @@
 
 #include "core/env/periodic_task.h"
 #include "core/features/alerts/courier.h"
+#include "core/features/alerts/delivery_places.h"
 #include "core/features/alerts/peers.h"
 
 namespace ringlet::alerts {
@@ -64,6 +65,8 @@ class Dispatcher {
   std::string site_;
   Bytes heartbeats_;              // their settings, encoded
   std::set<std::string> tested_;  // the destinations whose test is running
+  DeliveryPlaces places_;
+  std::string last_started_;  // the destination after it has the next turn
   TaskGroup requests_;
 };
 

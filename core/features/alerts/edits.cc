@@ -20,14 +20,12 @@ Status check_unused(const CatalogEntries& entries, const std::string& destinatio
 }
 
 Status check_new(const CatalogEntries& entries, std::string_view prefix, const std::string& name,
-                 const std::string& what, size_t count_max) {
-  const CatalogEntries existing = entries_under(entries, prefix);
-  if (existing.contains(name))
+                 const std::string& what, const EntryRoom& room, size_t least) {
+  if (entries.contains(std::string(prefix) + name))
     return fail(Errc::already_exists,
                 "the " + what + ' ' + name + " already exists with other settings: change it with `ringlet alert " +
                     (prefix == kRulePrefix ? "" : "destination ") + "set`, or choose another name");
-  if (existing.size() < count_max) return {};
-  return invalid("there can be at most " + std::to_string(count_max) + ' ' + what + "s: remove one first");
+  return room.check(count_under(entries, prefix), least, what + 's');
 }
 
 // These ignore what the service sets, so that adding an entry again neither resumes nor unmutes it.
@@ -55,14 +53,15 @@ Result<Destination> find_destination(const CatalogEntries& entries, const std::s
   return fail(Errc::not_found, "there is no destination " + one_line(name, 64) + ": see `ringlet alert list`");
 }
 
-Result<SetEntry> plan_destination(const CatalogEntries& entries, Destination destination, bool replaces) {
+Result<SetEntry> plan_destination(const CatalogEntries& entries, Destination destination, bool replaces,
+                                  const EntryRoom& room) {
   TRY_STATUS(check(destination));
   if (const auto former = find_destination(entries, destination.name); former && replaces) {
     destination.id = former->id;
   } else if (former && has_same_settings(*former, destination)) {
     destination = *former;
   } else {
-    TRY_STATUS(check_new(entries, kDestinationPrefix, destination.name, "destination", kDestinationsMax));
+    TRY_STATUS(check_new(entries, kDestinationPrefix, destination.name, "destination", room, kDestinationsLeast));
   }
   if (destination.format == Format::heartbeat) TRY_STATUS(check_unused(entries, destination.name));
   return SetEntry{destination_entry(destination.name), encode(destination)};
@@ -86,7 +85,7 @@ Result<Rule> find_rule(const CatalogEntries& entries, const std::string& name) {
   return fail(Errc::not_found, "there is no alert rule " + one_line(name, 64) + ": see `ringlet alert list`");
 }
 
-Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces) {
+Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replaces, const EntryRoom& room) {
   TRY_STATUS(check(rule));
   TRY_STATUS(
       check_time_zone(rule.time_zone));  // not when it is decoded, because a node must not lose a rule over its zone
@@ -106,7 +105,7 @@ Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replac
   } else if (former && has_same_settings(*former, rule)) {
     rule = *former;
   } else {
-    TRY_STATUS(check_new(entries, kRulePrefix, rule.name, "rule", kRulesMax));
+    TRY_STATUS(check_new(entries, kRulePrefix, rule.name, "rule", room, kRulesLeast));
   }
   return SetEntry{rule_entry(rule.name), encode(rule)};
 }

@@ -132,8 +132,21 @@ std::vector<Ledger::Edit> Ledger::edits_after(uint64_t revision) const {
 
 void Ledger::enqueue(Id id, uint64_t stamp, const ChangeRef& change) {
   if (!queues_.contains(id)) return;
-  Queue& queue = queues_[id];
-  queue.add({stamp, queue.lane_for(node_, change->rule)}, change, capacity_of(id), revision_);
+  add_waiting(id, {stamp, queues_[id].lane_for(node_, change->rule)}, change);
+}
+
+void Ledger::add_waiting(Id id, Queue::Place place, const ChangeRef& change) {
+  queues_[id].add(place, change, capacity_of(id), revision_);
+  const size_t most = kWaitingShared + (kWaitingLeast * queues_.size());
+  if (id == kHistoryQueue || ++waiting_bound_ <= most) return;
+  Queue* longest = &queues_[id];
+  waiting_bound_ = 0;
+  for (auto& [other, queue] : queues_) {
+    if (other == kHistoryQueue) continue;
+    waiting_bound_ += queue.waiting.size();
+    if (queue.waiting.size() > longest->waiting.size()) longest = &queue;
+  }
+  if (waiting_bound_ > most && longest->waiting.size() > kWaitingLeast) longest->drop_one(revision_);
 }
 
 void Ledger::mark_delivered(Id id, std::span<const Queue::Place> places, uint64_t reported_drops) {
@@ -423,7 +436,7 @@ Status Ledger::merge(BytesView page) {
     if (item.kind == Item::Kind::progress) {
       if (queues_.contains(item.id)) stamp_ = std::max(stamp_, queues_[item.id].merge(item.counts, revision_));
     } else if (item.kind == Item::Kind::waiting) {
-      if (queues_.contains(item.id)) queues_[item.id].add(item.place, item.alert.last, capacity_of(item.id), revision_);
+      if (queues_.contains(item.id)) add_waiting(item.id, item.place, item.alert.last);
     } else {
       const std::string& series = item.alert.last ? item.alert.last->series : item.series;
       const Alert& ours = alert(item.id, series);

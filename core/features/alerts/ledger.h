@@ -3,6 +3,7 @@
 // Always holds
 //   - ledgers can be merged in any order and any number of times. The later state of an alert wins, and the queues are united
 //   - a change leaves a queue only by being counted as delivered or dropped
+//   - the destinations share a limit on waiting changes. Beyond it the longest queue drops one, so each keeps kWaitingLeast
 //   - each edit gets the next revision, so a page holds what was edited between two revisions. Pages go to the disk and to peers
 //   - a change has a lower revision than the state that it led to, so nobody knows the state without the change
 //
@@ -28,6 +29,8 @@ inline Now now_on(const Clock& clock) { return {clock.now(), clock.wall().raw / 
 
 inline constexpr Id kHistoryQueue = 0;
 inline constexpr size_t kWaitingMax = 1000, kHistoryWaitingMax = 5000, kPageItemsMax = 1000;
+// It does not depend on memory, because what one node drops is dropped on all.
+inline constexpr size_t kWaitingLeast = 32, kWaitingShared = kDestinationsLeast * kWaitingMax;
 
 struct Alert {
   uint64_t stamp = 0, revision = 0;
@@ -114,12 +117,14 @@ class Ledger {
   void announce(const Rule& rule, Alert& alert, int64_t now_ms);
   void remind(const Rule& rule, Alert& alert, int64_t now_ms);
   void send(const Rule& rule, uint64_t stamp, const ChangeRef& change);
+  void add_waiting(Id id, Queue::Place place, const ChangeRef& change);
   void enqueue(Id id, uint64_t stamp, const ChangeRef& change);  // each change of a queue needs a new stamp
 
   const Id node_;
   uint64_t stamp_ = 0;  // the highest one seen; about the time in microseconds
   uint64_t revision_ = 0;
   size_t alert_count_ = 0;
+  size_t waiting_bound_ = 0;  // no more changes than this wait for all destinations
   std::map<Id, AlertsBySeries> rules_;
   std::deque<Edit> edits_;  // by revision, so that a page costs the same with a million alerts
   bool is_extended_ = false;

@@ -44,10 +44,13 @@ void Queue::add(Place place, const ChangeRef& change, size_t capacity, uint64_t&
   Lane& lane = lanes_[place.second];
   lane.rule = change->rule;
   lane.stamps.insert(place.first);
-  if (waiting.size() <= capacity) return;
+  if (waiting.size() > capacity) drop_one(revision);
+  MUST(waiting.size() <= capacity);
+}
+
+void Queue::drop_one(uint64_t& revision) {
   const auto longest = std::ranges::max_element(lanes_, {}, [](const auto& one) { return one.second.stamps.size(); });
   settle({*longest->second.stamps.begin(), longest->first}, Outcome::dropped, revision);
-  MUST(waiting.size() <= capacity);
 }
 
 void Queue::settle(Place place, Outcome outcome, uint64_t& revision) {

@@ -44,6 +44,7 @@ class Queue {
 
   // Each edit increments `revision`, which is the ledger's.
   void add(Place place, const ChangeRef& change, size_t capacity, uint64_t& revision);
+  void drop_one(uint64_t& revision);  // REQUIRES: a change waits
   void settle(Place place, Outcome outcome, uint64_t& revision);
   uint64_t merge(const Counts& counts, uint64_t& revision);  // returns their highest stamp
 

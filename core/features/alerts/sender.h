@@ -32,13 +32,15 @@ struct Reply {
 // A refused login is not tried again sooner, because servers lock an account after a few.
 inline constexpr uint32_t kRefusedLoginWaitSeconds = 600;
 
+inline constexpr size_t kDeliveriesMax = 32;  // at once, because each may need a MiB for TLS
+
 // Called on shard 0's executor, and resumes there.
 class Sender {
  public:
   virtual ~Sender() = default;
   // Returns the reply, whatever its status, by the deadline. Over HTTP it has passed confirm_delivery() (confirmation.h).
   // Users see an error's text, so it must contain neither a secret nor
-  // a part of the response, which belongs in `reason`. Up to kDestinationsMax + 1 calls run at once, and none may wait for another.
+  // a part of the response, which belongs in `reason`. Up to 2 * kDeliveriesMax calls run at once, with tests, and none may wait for another.
   virtual Task<Result<Reply>> send(Request request, Instant deadline) = 0;
   virtual void stop() = 0;                                     // running and later calls fail at once
   virtual void abandon(const std::string& /*destination*/) {}  // its running calls fail with Errc::cancelled

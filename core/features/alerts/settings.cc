@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 
+#include "core/catalog/entry_limits.h"
 #include "core/data/time_of_day.h"
 #include "core/features/alerts/status.h"
 
@@ -86,7 +87,8 @@ Status check_tags(const Rule& rule) {
 }
 
 void restore_rules(const EntryRestore& restore) {
-  size_t room = kRulesMax - std::min(kRulesMax, rules_in(restore.existing).size());
+  const size_t most = EntryRoom{restore.active}.limit(kRulesLeast);
+  size_t room = most - std::min(most, count_under(restore.existing, kRulePrefix));
   for (const Rule& rule : rules_in(restore.backup))
     restore_entry(restore, "the alert rule " + rule.name, {std::string(kRulePrefix) + rule.name, encode(rule)}, room,
                   "", format_needed_by(rule));

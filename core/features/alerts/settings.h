@@ -7,7 +7,7 @@
 namespace ringlet::alerts {
 
 inline constexpr std::string_view kRulePrefix = "alert/";
-inline constexpr size_t kRulesMax = 500;
+inline constexpr size_t kRulesLeast = 500;            // the limit with any memory (core/catalog/entry_limits.h)
 inline constexpr FormatVersion kPlantRulesFormat{4};  // of all that release 0.3.0 lacks
 inline constexpr FormatVersion kActiveHoursFormat{5}, kNotEqualsFormat{5};
 

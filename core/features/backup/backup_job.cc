@@ -63,8 +63,10 @@ void job_fields(Fields& f, BackupJob& j) {
 }
 
 void outcome_fields(Fields& f, BackupOutcome& outcome) {
-  f.version(kVersion);
+  constexpr uint8_t kTimedVersion = 2;
+  const uint8_t version = f.version(outcome.ended.raw == 0 ? kVersion : kTimedVersion, kVersion, kTimedVersion);
   f(outcome);
+  if (version == kTimedVersion) f(outcome.ended);
 }
 
 void schedule_fields(Fields& f, BackupSchedule& s) {

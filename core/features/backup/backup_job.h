@@ -14,6 +14,7 @@
 // A job with `until`, from format version 3 on, ends with that time as a signed vint.
 // A two-phase restore has version 2, from format version 3 on. After the outcome it has u8 flags, `kept_as`, and those of `of_ring` and
 // `until` that the flags announce.
+// An outcome with the time of its end has version 2, from format version 5 on. It ends with that time as a signed vint.
 // A schedule with a time of day has version 2, from format version 5 on. It ends with that time and its zone, as texts.
 #pragma once
 
@@ -31,7 +32,7 @@ namespace ringlet {
 inline constexpr std::string_view kBackupJobEntry = "backup/job", kBackupOutcomeEntry = "backup/last",
                                   kRestoreOutcomeEntry = "backup/last-restore", kBackupTakenEntry = "backup/taken",
                                   kBackupSchedulePrefix = "backup/schedule/";
-inline constexpr FormatVersion kScheduleTimeFormat{5};
+inline constexpr FormatVersion kScheduleTimeFormat{5}, kOutcomeTimeFormat{5};
 inline constexpr size_t kBackupSchedulesMax = 4;
 inline constexpr uint64_t kBackupsKeptMax = 1000, kBackupEverySecondsMax = uint64_t{366} * 86400;
 
@@ -71,7 +72,8 @@ struct BackupOutcome {
   BackupCounts counts;
   std::vector<std::string> notes, missing;
   std::vector<RestoredTable> tables;
-  std::string kept;  // the snapshot of what a restore replaced
+  std::string kept;    // the snapshot of what a restore replaced
+  Timestamp ended{0};  // 0: not recorded
 };
 
 struct BackupJob {

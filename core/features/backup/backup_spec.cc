@@ -1,6 +1,8 @@
 // What a node gets from backups in a directory or a bucket.
 #include "core/features/backup/backup_spec.h"
 
+#include <algorithm>
+
 #include "core/base/numbers.h"
 #include "core/catalog/catalog.h"
 #include "core/features/backup/remote_backups.h"
@@ -65,6 +67,10 @@ std::optional<Finding> find_no_second_copy(Node& node) {
                  .is_local = false};
 }
 
+HealthCheck check_backups(Node& node) {
+  return backups_check(node.service<RemoteBackups>().status(), find_backup_on_same_disk(node).has_value());
+}
+
 }  // namespace
 
 std::optional<Finding> backups_failing(const std::vector<std::string>& problems) {
@@ -74,6 +80,22 @@ std::optional<Finding> backups_failing(const std::vector<std::string>& problems)
       "Run `ringlet backup status`. Fix the cause, then repeat `ringlet backup schedule add` to retry immediately.");
 }
 
+HealthCheck backups_check(const RemoteBackupStatus& status, bool shares_disk) {
+  std::optional<uint64_t> age;
+  for (const ScheduleStatus& schedule : status.schedules) {
+    if (!schedule.problem.empty()) return {"Backups", "a scheduled backup has failed", "warn"};
+    if (schedule.is_overdue) return {"Backups", "a scheduled backup is overdue", "warn"};
+    if (!schedule.last_backup.empty()) age = std::min(age.value_or(UINT64_MAX), schedule.seconds_since_success);
+  }
+  if (!age) return {"Backups", status.schedules.empty() ? "none scheduled" : "the first is not complete yet", "quiet"};
+  if (shares_disk) return {"Backups", "on a schedule, to the same disk", "warn"};
+  const uint64_t hours = *age / 3600;
+  const std::string text = hours == 0   ? "less than an hour"
+                           : hours < 48 ? counted(hours, "hour")
+                                        : counted(hours / 24, "day");
+  return {"Backups", "on a schedule; the latest is " + text + " old", "good"};
+}
+
 FeatureSpec backup_spec() {
   return {
       .add_services = add_remote_backups,
@@ -81,7 +103,8 @@ FeatureSpec backup_spec() {
       .health = {.findings = {{"backups_failing", find_backups_failing},
                               {"restore_unfinished", find_restore_unfinished, true},
                               {"backup_on_same_disk", find_backup_on_same_disk},
-                              {"no_second_copy", find_no_second_copy}}},
+                              {"no_second_copy", find_no_second_copy}},
+                 .check = check_backups},
       .backup = schedules_share(),
   };
 }

@@ -238,6 +238,7 @@ Task<Status> RemoteBackups::edit_job(const BackupJob& seen, const JobEdit& edit)
 
 Task<Status> RemoteBackups::finish(const BackupJob& seen, BackupOutcome outcome) {
   shorten(outcome);
+  if (node_.catalog().format() >= kOutcomeTimeFormat) outcome.ended = node_.env().clock.wall();
   const Plan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
     std::vector<CatalogChange> changes;
     const auto job = job_in(entries);

@@ -204,6 +204,10 @@ Task<Result<Verdict>> HealthMonitor::look() {
   Verdict verdict = judge(known, std::move(of_features));
   for (const FeatureHealth& feature : features_)
     if (feature.check != nullptr) verdict.checks.push_back(feature.check(node_));
+  // Backups elsewhere come first, in the place that clients know.
+  if (const auto backups = std::ranges::find(verdict.checks, std::string_view("Backups"), &HealthCheck::about);
+      backups != verdict.checks.end())
+    std::rotate(verdict.checks.begin() + 3, backups, backups + 1);
   const auto is_gateway = [this] { return node_.env().disk.exists("firmware/status").value_or(false); };
   if (!verdict.findings.empty() && co_await run_on(node_.env().local, is_gateway)) advise_for_gateway(verdict);
   advise_for_members(node_, verdict);

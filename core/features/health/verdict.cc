@@ -39,11 +39,10 @@ HealthCheck clock_check(const HealthFacts& facts) {
   return {"Clock", "not known to be synchronized", "quiet"};
 }
 
-HealthCheck backups_check(const HealthFacts& facts) {
-  if (!facts.backups_on) return {"Backups", "incremental backups off", "quiet"};
-  if (!facts.backups_made) return {"Backups", "on, but stopped", "warn"};
-  if (!facts.backups_gap_why.empty()) return {"Backups", "on, with a gap", "warn"};
-  return {"Backups", "incremental backups on", "good"};
+HealthCheck increments_check(const HealthFacts& facts) {
+  if (!facts.backups_made) return {"Incremental backups", "on, but stopped", "warn"};
+  if (!facts.backups_gap_why.empty()) return {"Incremental backups", "on, with a gap", "warn"};
+  return {"Incremental backups", "on, on this disk", "good"};
 }
 
 HealthCheck replicas_check(const DataSafety& ring, size_t fewest) {
@@ -81,7 +80,8 @@ Verdict judge(const HealthFacts& facts, std::vector<Finding> of_features) {
         std::ranges::find_if(verdict.findings, [&](const Finding& other) { return other.level < found.level; });
     verdict.findings.insert(lesser, std::move(found));
   }
-  verdict.checks = {disk_check(facts), flash_check(facts), clock_check(facts), backups_check(facts)};
+  verdict.checks = {disk_check(facts), flash_check(facts), clock_check(facts)};
+  if (facts.backups_on) verdict.checks.push_back(increments_check(facts));
   if (const auto fewest = facts.ring.fewest_live_replicas)
     verdict.checks.push_back(replicas_check(facts.ring, *fewest));
   const auto worse = [&](const char* code, HealthCheck& check) {

@@ -35,7 +35,6 @@ inline constexpr size_t kReadPartitionsMin = 16, kReadPartitionsMax = 2048, kCon
 inline constexpr size_t kReadBytesMax = 2u << 20;  // of one partition: beyond it, its points are rejected
 
 // --- MQTT ----------------------------------------------------------------------------------------------------------------
-inline constexpr size_t kRulesMax = 256;
 inline constexpr size_t kKeyMembersMax = 8;
 inline constexpr size_t kRuleSourcesMax = 16;              // all sources, the listener, and some that were removed
 inline constexpr size_t kSharedMemberBytesMax = 4u << 20;  // of the members beside an array, times its points

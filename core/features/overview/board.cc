@@ -2,6 +2,8 @@
 #include "core/features/overview/board.h"
 
 #include <algorithm>
+#include <map>
+#include <optional>
 #include <utility>
 
 #include "core/base/checksum.h"
@@ -14,10 +16,12 @@ namespace ringlet::overview {
 namespace {
 
 constexpr Duration kWaitMax = seconds(2), kOverdueAfter = seconds(30);
-constexpr int64_t kRestPerCost = 100;
+constexpr int64_t kRestPerCost = 100, kRestPerFurtherTile = 5;
 
-Duration rest_after(Part part, const Tile& tile, Duration took, bool has_failed) {
-  const int64_t for_cost = kRestPerCost * took.nanos / 1'000'000;
+// Many tiles rest longer, so that together they take a fraction of one core.
+Duration rest_after(Part part, const Tile& tile, size_t tiles, Duration took, bool has_failed) {
+  const auto further = static_cast<int64_t>(tiles - std::min(tiles, kTilesLeast));
+  const int64_t for_cost = (kRestPerCost + (kRestPerFurtherTile * further)) * took.nanos / 1'000'000;
   if (part == Part::latest || has_failed) return millis(std::clamp<int64_t>(for_cost, 2000, 60'000));
   return millis(std::clamp<int64_t>(for_cost, std::clamp<int64_t>(window_ms(tile) / 20, 2000, 60'000), 900'000));
 }
@@ -29,7 +33,7 @@ bool watches(const alerts::Rule& rule, const TilePlan& plan) {
          (field != nullptr && std::ranges::count(plan.fields, field->column, &series::Field::column) > 0);
 }
 
-// Adds one rule's alerts to a tile. A chosen series needs no read for that, so its alarm shows even if its rows cannot be read.
+// Adds the alerts of one rule after the other to a tile. A chosen series needs no read for that, so its alarm shows even if its rows cannot be read.
 // A chart of the whole table also has the alarms of series that it draws no line for.
 class AlarmFinder {
  public:
@@ -55,7 +59,8 @@ class AlarmFinder {
 
  private:
   void add(const alerts::RuleStatus& status, const alerts::Change& alert, const std::string& subject) {
-    if (!std::exchange(has_found_, true)) view_->alarms.push_back({status.rule.name, alert.since_ms, true});
+    if (view_->alarms.empty() || view_->alarms.back().rule != status.rule.name)
+      view_->alarms.push_back({status.rule.name, alert.since_ms, true});
     Alarm& alarm = view_->alarms.back();
     alarm.since_ms = std::min(alarm.since_ms, alert.since_ms);
     alarm.is_muted &= alert.is_muted;
@@ -65,20 +70,21 @@ class AlarmFinder {
   TileView* view_;
   bool covers_table_;
   std::vector<std::pair<uint64_t, std::string>> chosen_;
-  bool has_found_ = false;
 };
 
 void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views,
                 const std::vector<const TilePlan*>& plans) {
   const alerts::Overview overview = service.local_overview();
+  std::vector<std::optional<AlarmFinder>> of_tiles(views.size());
   for (const alerts::RuleStatus& status : overview.rules) {
-    std::vector<AlarmFinder> finders;
+    std::vector<AlarmFinder*> finders;
     for (size_t i = 0; i < views.size() && status.firing > 0; ++i)
-      if (plans[i] != nullptr && watches(status.rule, *plans[i])) finders.emplace_back(views[i], *plans[i]);
+      if (plans[i] != nullptr && watches(status.rule, *plans[i]))
+        finders.push_back(of_tiles[i] ? &*of_tiles[i] : &of_tiles[i].emplace(views[i], *plans[i]));
     if (finders.empty()) continue;
     service.for_each_firing(status.rule, [&](const alerts::Change& alert) {
       const uint64_t hash = hash64(alert.series);
-      for (AlarmFinder& finder : finders) finder.take(status, alert, hash);
+      for (AlarmFinder* finder : finders) finder->take(status, alert, hash);
     });
   }
 }
@@ -95,13 +101,13 @@ void Board::follow_catalog() {
   if (schema_ == node_.catalog().schema() && entries_ == node_.catalog().entries()) return;
   schema_ = node_.catalog().schema();
   entries_ = node_.catalog().entries();
-  const auto former = std::exchange(slots_, {});
+  std::map<std::string, std::shared_ptr<Slot>> former;
+  for (const auto& slot : std::exchange(slots_, {})) former[slot->tile.name] = slot;
   for (const Tile& tile : tiles_in(*entries_)) {
     const Result<TilePlan> plan = plan_reads(tile, *schema_);
-    const auto same = std::ranges::find_if(former, [&](const auto& slot) {
-      return slot->tile == tile && plan && slot->plan && slot->plan->table->id == plan->table->id;
-    });
-    slots_.push_back(same != former.end() ? *same : std::make_shared<Slot>(tile, plan));
+    const std::shared_ptr<Slot>& slot = former[tile.name];
+    const bool is_same = slot && slot->tile == tile && plan && slot->plan && slot->plan->table->id == plan->table->id;
+    slots_.push_back(is_same ? slot : std::make_shared<Slot>(tile, plan));
     slots_.back()->plan = plan;
   }
 }
@@ -117,7 +123,7 @@ Task<void> Board::read_due(Part part) {
     if (is_stopping_ || !slot->plan || began < kept.due || (part == Part::windows && !slot->tile.is_chart)) continue;
     const TilePlan plan = *slot->plan;
     auto lines = co_await read_tile(node_, plan, part, is_stopping_);
-    kept.due = clock.now() + rest_after(part, slot->tile, clock.now() - began, !lines);
+    kept.due = clock.now() + rest_after(part, slot->tile, slots.size(), clock.now() - began, !lines);
     kept.error = lines ? "" : lines.error().detail;
     if (lines) kept.lines = std::make_shared<const Lines>(*std::move(lines));
   }

@@ -1,7 +1,6 @@
 // Comparing hashes may take a varying time, which reveals nothing about a secret.
 #include "core/features/overview/display_links.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/utf8.h"
@@ -60,17 +59,21 @@ std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries) {
 
 bool opens_display(const CatalogEntries& entries, std::string_view secret) {
   const Bytes hash = link_for(secret, {}).hash;
-  return std::ranges::any_of(links_in(entries), [&hash](const auto& named) { return named.second.hash == hash; });
+  // Each display asks every few seconds, so only a link that has these bytes is decoded.
+  for (auto it = entries.lower_bound(kLinkPrefix); it != entries.end() && it->first.starts_with(kLinkPrefix); ++it)
+    if (it->second.contains(hash))
+      if (const auto link = decode_link(it->second); link && link->hash == hash) return true;
+  return false;
 }
 
 Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
-                           const DisplayLink& link) {
+                           const DisplayLink& link, size_t memory_bytes) {
   TRY_STATUS(require_format(active, kOverviewFormat, "a display link"));
   TRY_STATUS(check_name("a display link", name));
   if (entries.contains(kLinkPrefix + name))
     return fail(Errc::exists, "a display link named " + name + " exists: revoke it, or choose another name");
-  if (links_in(entries).size() >= kLinksMax)
-    return invalid("there are 64 display links, which is the limit: revoke one");
+  const EntryRoom room{active, memory_bytes};
+  TRY_STATUS(room.check(count_under(entries, kLinkPrefix), kLinksLeast, "display links"));
   return SetEntry{kLinkPrefix + name, encode_link(link)};
 }
 

@@ -13,10 +13,12 @@
 #include <string_view>
 
 #include "core/catalog/entry_kind.h"
+#include "core/catalog/entry_limits.h"
 
 namespace ringlet::overview {
 
-inline constexpr size_t kLinksMax = 64, kLinkRandomBytes = 16;
+inline constexpr size_t kLinksLeast = 64;  // the limit with any memory
+inline constexpr size_t kLinkRandomBytes = 16;
 
 struct DisplayLink {
   Timestamp created;
@@ -30,7 +32,7 @@ std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries);
 bool opens_display(const CatalogEntries& entries, std::string_view secret);
 
 Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
-                           const DisplayLink& link);
+                           const DisplayLink& link, size_t memory_bytes = kAnyMemory);
 Result<SetEntry> plan_link_removal(const CatalogEntries& entries, const std::string& name);
 
 EntryKind link_entries();

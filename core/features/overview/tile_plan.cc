@@ -1,43 +1,20 @@
-// The windows are those of the console's own charts (web/aggregates.js), so a pinned chart shows the same values.
+// A tile has fewer windows than a chart on a page of its own, because the node keeps them.
 #include "core/features/overview/tile_plan.h"
 
 #include <algorithm>
 
 #include "core/base/utf8.h"
-#include "core/data/identifier.h"
 #include "core/data/text_value.h"
-#include "core/data/value.h"
 
 namespace ringlet::overview {
 namespace {
 
-constexpr uint64_t kWindowsUsual = 170, kWindowsMax = 400, kDaySeconds = 86400;
+constexpr int64_t kWindowsMax = 400;
 
-std::string cql_name(const Column* column) { return quote_if_needed(column->name); }
-
-// CQL's first and last follow the clustering order.
-std::string newest_function(const TilePlan& plan) { return plan.description.time->descending ? "first" : "last"; }
-
-std::string as_timestamp(const Column& time, const std::string& term) {
-  return time.type->kind == TypeKind::timeuuid ? "toTimestamp(" + term + ")" : term;
-}
-
-bool precedes_time(const Column& column, const Column& time) {
-  return column.kind == ColumnKind::clustering && column.position < time.position;
-}
-
-TileStatement tile_statement(const TilePlan& plan, const std::string& selected, const Equalities& which,
-                             series::Window times, const std::string& clauses) {
-  const Column* time = plan.description.time;
-  const auto term = [time](int64_t ms) {
-    const std::string number = std::to_string(ms);
-    return time->type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) " + number + ")" : number;
-  };
-  std::string text = "SELECT " + selected + " FROM " + quote_if_needed(plan.table->keyspace) + '.' +
-                     quote_if_needed(plan.table->name) + " WHERE ";
-  for (const auto& [column, value] : which) text += cql_name(column) + " = ? AND ";
-  text += cql_name(time) + " >= " + term(times.first) + " AND " + cql_name(time) + " < " + term(times.last + 1);
-  return {text + clauses + " ALLOW FILTERING", which};
+series::Selection selection_of(const Equalities& which, series::Window times) {
+  series::Selection selection{.times = times};
+  for (const auto& [column, value] : which) selection.conditions.push_back({column, {value}});
+  return selection;
 }
 
 Status add_equality(Equalities& equalities, const Column* column, const std::string& text) {
@@ -77,12 +54,8 @@ series::Columns value_columns(const series::Field& field) {
 }
 
 int64_t window_ms(const Tile& tile) {
-  constexpr uint64_t kRound[] = {1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200};
-  const uint64_t count = tile.window_seconds == 0 ? kWindowsUsual : kWindowsMax,
-                 least = (tile.range_seconds + count - 1) / count;
-  const uint64_t* round = std::ranges::lower_bound(kRound, least);
-  const uint64_t automatic = round != std::end(kRound) ? *round : (least + kDaySeconds - 1) / kDaySeconds * kDaySeconds;
-  return static_cast<int64_t>(tile.window_seconds >= least ? tile.window_seconds : automatic) * 1000;
+  return series::chart_window_ms(static_cast<int64_t>(tile.range_seconds) * 1000,
+                                 static_cast<int64_t>(tile.window_seconds) * 1000, kWindowsMax);
 }
 
 Result<TilePlan> plan_reads(const Tile& tile, const Schema& schema) {
@@ -96,6 +69,8 @@ Result<TilePlan> plan_reads(const Tile& tile, const Schema& schema) {
     if (field == nullptr) return invalid(name + " has no field " + printable(column));
     if (tile.is_chart && field->numbers.empty())
       return invalid(printable(column) + " has no numbers for a chart: pin its latest value instead");
+    if (tile.is_total && field->numbers.empty())
+      return invalid(printable(column) + " has no numbers for a total: pin its latest value instead");
     plan.fields.push_back(*field);
   }
   TRY_STATUS(choose_series(plan));
@@ -105,43 +80,30 @@ Result<TilePlan> plan_reads(const Tile& tile, const Schema& schema) {
   return plan;
 }
 
-TileStatement TilePlan::stretches(const Equalities& which, series::Window times) const {
-  std::string selected =
-                  as_timestamp(*description.time, newest_function(*this) + '(' + cql_name(description.time) + ')'),
-              groups;
-  for (const Column* column : stretch_columns) {
-    selected += ", " + cql_name(column);
-    if (column->kind != ColumnKind::static_) groups += (groups.empty() ? " GROUP BY " : ", ") + cql_name(column);
-  }
-  return tile_statement(*this, selected, which, times, groups);
+series::Statement TilePlan::stretches(const Equalities& which, series::Window times) const {
+  return series::ends_statement(description, selection_of(which, times), stretch_columns, series::TimeEnd::newest);
 }
 
-TileStatement TilePlan::newest_rows(const Equalities& stretch, const series::Field& field, series::Window times) const {
-  std::string selected = as_timestamp(*description.time, cql_name(description.time));
-  for (const Column* column : value_columns(field)) selected += ", " + cql_name(column);
+series::Statement TilePlan::newest_rows(const Equalities& stretch, const series::Field& field,
+                                        series::Window times) const {
+  std::vector<std::string> selected;
+  for (const Column* column : value_columns(field)) selected.push_back(series::column_term(*column));
   // A secondary index would forbid ORDER BY.
   Equalities key = stretch;
   std::erase_if(key, [](const auto& one) {
     return one.first->kind != ColumnKind::partition_key && one.first->kind != ColumnKind::clustering;
   });
-  return tile_statement(*this, selected, key, times, " ORDER BY " + cql_name(description.time) + " DESC");
+  return series::rows_statement(description, selection_of(key, times), selected, series::TimeEnd::newest);
 }
 
-TileStatement TilePlan::windows(const Equalities& which, const series::Field& field, series::Window times) const {
-  const std::string time = cql_name(description.time), column = cql_name(field.numbers[0]),
-                    value = "reading(" + column + ")";
-  const std::string window = "floor(" + time + ", " + std::to_string(window_ms(tile)) + "ms, " +
-                             to_literal(*native_type(TypeKind::text), tile.time_zone) + ")";
-  const bool is_last = tile.aggregate == "last";
-  const std::string call = (is_last ? newest_function(*this) : tile.aggregate) + '(' +
-                           (tile.aggregate == "increase" ? column : value) +
-                           (tile.aggregate == "percentile" ? ", 95)" : ")");
-  std::string inner;  // these columns order a window's rows before the time does
-  for (const Column* one : stretch_columns)
-    if (is_last && precedes_time(*one, *description.time)) inner += ", " + cql_name(one);
-  return tile_statement(*this, window + ", " + call + ", count(" + value + "), min(" + value + "), max(" + value + ")",
-                        which, times,
-                        " GROUP BY " + window + inner + (inner.empty() ? "" : " ORDER BY max(" + time + ")"));
+series::WindowRule TilePlan::window_rule() const {
+  return {.tick = series::Tick::millisecond, .length = window_ms(tile), .zone = tile.time_zone};
+}
+
+series::Statement TilePlan::windows(const Equalities& which, const series::Field& field, series::Window times) const {
+  const series::Field* const band = has_band() ? &field : nullptr;
+  return series::windows_statement(description, selection_of(which, times),
+                                   {&field, tile.aggregate, window_rule(), nullptr, band, band});
 }
 
 }  // namespace ringlet::overview

@@ -1,9 +1,4 @@
-// TilePlan: a tile's columns in its table, and the CQL that reads them. Pure.
-//
-// A stretch is the rows of one series in one bucket, which can be read in the order of time.
-//
-// Always holds
-//   - names are quoted, and the values of keys are bound
+// TilePlan: a tile's columns in its table, and its questions to the planner (core/series/statements.h). Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +8,23 @@
 
 #include "core/features/overview/tiles.h"
 #include "core/series/description.h"
+#include "core/series/statements.h"
 #include "core/series/windows.h"
 
 namespace ringlet::overview {
 
 using Equalities = std::vector<std::pair<const Column*, Bytes>>;
 
-struct TileStatement {
-  std::string text;
-  Equalities bound;
-};
-
 struct TilePlan {
   // Selects each stretch's newest time and its `stretch_columns`.
-  TileStatement stretches(const Equalities& which, series::Window times) const;
+  series::Statement stretches(const Equalities& which, series::Window times) const;
   // Selects the time and the field's value_columns(), newest first.
-  TileStatement newest_rows(const Equalities& stretch, const series::Field& field, series::Window times) const;
-  // Selects each window's start, aggregate, count, minimum and maximum. Of several rows for a window, the last one counts.
-  TileStatement windows(const Equalities& which, const series::Field& field, series::Window times) const;
+  series::Statement newest_rows(const Equalities& stretch, const series::Field& field, series::Window times) const;
+  // Selects each window's start, value, and perhaps its minimum and maximum. Of several rows for a window, the last one counts.
+  series::Statement windows(const Equalities& which, const series::Field& field, series::Window times) const;
+
+  bool has_band() const { return tile.aggregate == "avg" && !tile.series.empty(); }
+  series::WindowRule window_rule() const;
 
   Tile tile;
   TableRef table;

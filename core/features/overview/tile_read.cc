@@ -10,6 +10,7 @@
 
 #include "core/base/checksum.h"
 #include "core/features/alerts/status.h"
+#include "core/features/overview/total.h"
 #include "core/node/node.h"
 #include "core/query/processor.h"
 #include "core/query/shown_warnings.h"
@@ -21,7 +22,7 @@ namespace {
 
 constexpr size_t kRecentReadings = 60, kStretchesMax = 16, kMembersMax = 10'000, kTextBytesMax = 200;
 constexpr size_t kLookBackRowsMax = 100'000, kPaceRowsMax = 1000, kPageBytesMax = 2U << 20;
-constexpr size_t kAlikeWarningsMax = 3;
+constexpr size_t kAlikeWarningsMax = 3, kTotalSeriesMax = 1000;
 constexpr int32_t kFirstPageRows = 64, kPageRows = 1000;
 constexpr int64_t kClockSkewMs = 60'000;
 constexpr series::Window kAllTimes{-12'000'000'000'000, 100'000'000'000'000};  // what a time UUID can hold
@@ -84,6 +85,17 @@ class TileReader {
   }
 
   Task<Result<Lines>> read() {
+    Task<Status> reading = plan_.tile.is_total ? read_totals() : read_lines();
+    CO_TRY_STATUS(co_await std::move(reading));
+    lines_.warnings = warnings_.all();
+    co_return std::move(lines_);
+  }
+
+ private:
+  using TakeRow = std::function<bool(const Cells&, const ResultMetadata&)>;  // returns whether it wants more
+  using Members = std::map<std::vector<Bytes>, Subject>;                     // the series of a total, by their keys
+
+  Task<Status> read_lines() {
     for (const Equalities& which : plan_.chosen) subjects_.push_back({which});
     if (subjects_.empty()) CO_TRY_STATUS(co_await list_groups());
     for (Subject& subject : subjects_) {
@@ -95,12 +107,52 @@ class TileReader {
         CO_TRY_STATUS(co_await std::move(reading));
       }
     }
-    lines_.warnings = warnings_.all();
-    co_return std::move(lines_);
+    co_return Status{};
   }
 
- private:
-  using TakeRow = std::function<bool(const Cells&, const ResultMetadata&)>;  // returns whether it wants more
+  Task<Status> read_totals() {
+    if (has_groups() && plan_.chosen.empty()) CO_TRY_STATUS(co_await list_groups());
+    if (has_groups())
+      for (const Equalities& which : plan_.chosen) subjects_.push_back({which});
+    for (const Subject& group : subjects_) CO_TRY_STATUS(co_await read_total(subject_name(group.which), {group.which}));
+    if (!has_groups()) CO_TRY_STATUS(co_await read_total("", plan_.chosen));
+    co_return Status{};
+  }
+
+  Task<Status> list_members(const Equalities& which, Members& members) {
+    if (!has_groups()) {
+      Subject& member = members[key_in(which)] = {which};
+      co_return co_await list_stretches(member, past_);
+    }
+    const TakeRow take = [&](const Cells& row, const ResultMetadata&) {
+      if (time_in(row)) add_stretch(members[key_in(stretch_in(row))], row);
+      return members.size() <= kTotalSeriesMax;
+    };
+    CO_TRY_STATUS(co_await select(plan_.stretches(which, past_), kPageRows, take));
+    if (members.size() <= kTotalSeriesMax) co_return Status{};
+    co_return invalid("a total has more than 1,000 series: pin one for each value of a tag");
+  }
+
+  Task<Status> read_total(std::string name, std::vector<Equalities> selections) {
+    Members members;
+    for (const Equalities& which : selections) CO_TRY_STATUS(co_await list_members(which, members));
+    Total total(std::move(name), plan_.fields[0].name, lines_.read_ms);
+    for (const auto& [key, member] : members) {
+      Line line{.members = {member.members.begin(), member.members.end()}};
+      CO_TRY_STATUS(co_await read_recent(member, plan_.fields[0], past_, line));
+      if (line.time_ms || !has_groups()) total.add(line);  // a table may also hold devices without this field
+    }
+    warnings_.add(total.warnings());
+    lines_.all.push_back(total.line());
+    co_return Status{};
+  }
+
+  std::vector<Bytes> key_in(const Equalities& stretch) const {
+    std::vector<Bytes> key;
+    for (const auto& [column, value] : stretch)
+      if (plan_.description.is_key(*column)) key.push_back(value);
+    return key;
+  }
 
   bool has_groups() const { return plan_.tile.series.empty(); }
 
@@ -111,10 +163,15 @@ class TileReader {
     return group.members.size() == 1 && std::ranges::none_of(plan_.stretch_columns, divides_partitions);
   }
 
-  void add_stretch(Subject& subject, const Cells& row) const {
+  Equalities stretch_in(const Cells& row) const {
     Equalities stretch;
     for (const Column* column : plan_.stretch_columns)
       stretch.emplace_back(column, row[1 + stretch.size()].value_or(""));
+    return stretch;
+  }
+
+  void add_stretch(Subject& subject, const Cells& row) const {
+    Equalities stretch = stretch_in(row);
     if (subject.members.size() <= kMembersMax) subject.members.merge(member_hashes(plan_, stretch));
     subject.stretches.emplace(*time_in(row), std::move(stretch));
     if (subject.stretches.size() > kStretchesMax) subject.stretches.erase(std::prev(subject.stretches.end()));
@@ -192,20 +249,19 @@ class TileReader {
 
   Task<Status> read_windows(const Subject& subject, const series::Field& field, Line& line) {
     const Tile& tile = plan_.tile;
-    CO_TRY(
-        series::Windows windows,
-        series::Windows::make({.tick = series::Tick::millisecond, .length = window_ms(tile), .zone = tile.time_zone}));
+    CO_TRY(series::Windows windows, series::Windows::make(plan_.window_rule()));
     // The first window is whole, and CQL has none before 1970.
     const int64_t start = windows.at(lines_.read_ms - static_cast<int64_t>(tile.range_seconds) * 1000).first;
     const series::Window times{std::max<int64_t>(start, 0), lines_.read_ms};
-    const bool has_band = tile.aggregate == "avg" && !has_groups();
+    const bool has_band = plan_.has_band();
     std::map<int64_t, Point> points;
     const TakeRow take = [&](const Cells& row, const ResultMetadata& metadata) {
       const auto number = [&](size_t i) {
         return row[i] ? series::number_of(*metadata.columns[i].type, *row[i]) : std::nan("");
       };
-      const Point point{time_in(row).value_or(0), number(1), number(has_band ? 3 : 1), number(has_band ? 4 : 1)};
-      if (number(2) > 0 && std::isfinite(point.value) && std::isfinite(point.high - point.low))
+      const Point point{time_in(row).value_or(0), number(1), number(has_band ? 2 : 1), number(has_band ? 3 : 1)};
+      if ((tile.aggregate != "count" || point.value > 0) && std::isfinite(point.value) &&
+          std::isfinite(point.high - point.low))
         points[point.time_ms] = point;
       return true;
     };
@@ -214,9 +270,9 @@ class TileReader {
     co_return Status{};
   }
 
-  Task<Status> select(TileStatement statement, int32_t first_page_rows, const TakeRow& take) {
+  Task<Status> select(series::Statement statement, int32_t first_page_rows, const TakeRow& take) {
     QueryOptions options{.page_size = first_page_rows};
-    for (const auto& [column, value] : statement.bound) options.values.push_back({BoundValue::Kind::bytes, value});
+    for (const Bytes& value : statement.values) options.values.push_back({BoundValue::Kind::bytes, value});
     std::optional<Bytes> state;
     do {
       options.paging_state = state;

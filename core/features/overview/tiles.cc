@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include "core/base/numbers.h"
@@ -16,21 +17,42 @@ constexpr const char* kTilePrefix = "tile/";
 constexpr size_t kNameBytesMax = 64, kLabelBytesMax = 200, kUnitBytesMax = 40, kTileBytesMax = 4096;
 
 void tile_fields(Fields& f, Tile& t) {
-  f.version(1);
+  t.is_total = f.version(t.is_total ? 2 : 1, 1, 2) == 2;
   f(t.name, t.label, t.unit, t.position, t.keyspace, t.table, t.columns, t.series, t.is_chart);
   f(t.range_seconds, t.window_seconds, t.aggregate, t.time_zone, t.group_by, t.groups);
+}
+
+size_t lines_of(const Tile& tile) {
+  const size_t chosen = tile.series.size() + tile.groups.size(), found = tile.group_by.empty() ? 1 : kLinesMax;
+  return tile.columns.size() * (chosen > 0 ? chosen : found);
+}
+
+// The node keeps the windows of every line, so beyond the first charts their lines count.
+Status check_chart_room(const std::vector<Tile>& others, const Tile& tile, const EntryRoom& room) {
+  size_t charts = 0, lines = lines_of(tile);
+  for (const Tile& other : others) {
+    charts += other.is_chart ? 1 : 0;
+    lines += other.is_chart ? lines_of(other) : 0;
+  }
+  if (charts < kChartsLeast) return {};
+  if (room.active < kGrowingLimitsFormat) return room.check(charts, kChartsLeast, "charts");
+  return room.check(lines - 1, kChartsLeast * kLinesMax, "lines in all charts");
 }
 
 Status check_lines(const Tile& tile) {
   if (tile.keyspace.empty() || tile.table.empty() || tile.columns.empty())
     return invalid("a tile needs `keyspace`, `table` and `columns`");
-  if (!tile.is_chart && (tile.columns.size() != 1 || tile.series.size() != 1))
-    return invalid("a latest value needs one column and one series: use a chart for more");
+  if (tile.is_total && (tile.is_chart || tile.columns.size() != 1))
+    return invalid("a total has one column: choose one");
+  if (!tile.is_chart && !tile.is_total && (tile.columns.size() != 1 || tile.series.size() != 1))
+    return invalid("a latest value needs one column and one series: use a total or a chart for more");
   if (!tile.series.empty() && !tile.group_by.empty())
-    return invalid("a chart shows either series or groups: omit `series` or `group_by`");
+    return invalid("a tile shows either series or groups: omit `series` or `group_by`");
   if (!tile.groups.empty() && tile.group_by.empty()) return invalid("`groups` needs the column `group_by`");
   if (tile.series.empty() && tile.columns.size() > 1) return invalid("a chart of groups has one column: choose one");
-  if (tile.columns.size() * (tile.series.size() + tile.groups.size()) > kLinesMax)
+  if (tile.is_total && tile.groups.size() > kLinesMax)
+    return invalid("a tile has at most 8 totals: choose fewer groups");
+  if (!tile.is_total && lines_of(tile) > kLinesMax)
     return invalid("a chart has at most 8 lines: choose fewer series or columns");
   return {};
 }
@@ -87,8 +109,8 @@ Result<Tile> decode_tile(BytesView bytes) {
 std::vector<Tile> tiles_in(const CatalogEntries& entries) {
   std::vector<Tile> tiles;
   for (const auto& [name, bytes] : entries_under(entries, kTilePrefix))
-    if (const auto tile = decode_tile(bytes))
-      tiles.insert(std::ranges::upper_bound(tiles, tile->position, {}, &Tile::position), *tile);
+    if (auto tile = decode_tile(bytes)) tiles.push_back(*std::move(tile));
+  std::ranges::sort(tiles, {}, [](const Tile& tile) { return std::tie(tile.position, tile.name); });
   return tiles;
 }
 
@@ -98,8 +120,10 @@ Result<Tile> find_tile(const CatalogEntries& entries, const std::string& name) {
   return decode_tile(found->second);
 }
 
-Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, Tile tile, bool replaces) {
+Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, Tile tile, bool replaces,
+                           size_t memory_bytes) {
   TRY_STATUS(require_format(active, kOverviewFormat, "a tile"));
+  if (tile.is_total) TRY_STATUS(require_format(active, kTotalsFormat, "a tile with a total"));
   const auto former = find_tile(entries, tile.name);
   std::vector<Tile> others = tiles_in(entries);
   std::erase_if(others, [&tile](const Tile& other) { return other.name == tile.name; });
@@ -111,9 +135,10 @@ Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, 
     return invalid("the time zone " + printable(tile.time_zone) + " is unknown: use a name such as Europe/Berlin");
   if (former && !replaces && *former != tile)
     return fail(Errc::exists, "a different tile named " + tile.name + " exists: replace it, or choose another name");
-  if (others.size() >= kTilesMax) return invalid("the Overview has 60 tiles, which is the limit: remove one");
-  if (tile.is_chart && std::cmp_greater_equal(std::ranges::count(others, true, &Tile::is_chart), kChartsMax))
-    return invalid("the Overview has 12 charts, which is the limit: remove one");
+  const EntryRoom room{active, memory_bytes};
+  if (!former) TRY_STATUS(room.check(others.size(), kTilesLeast, "tiles"));
+  if (tile.is_chart && (!former || !former->is_chart || lines_of(tile) > lines_of(*former)))
+    TRY_STATUS(check_chart_room(others, tile, room));
   return SetEntry{kTilePrefix + tile.name, encode_tile(tile)};
 }
 

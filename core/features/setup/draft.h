@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/catalog/catalog_command.h"
+#include "core/catalog/entry_limits.h"
 
 namespace ringlet {
 struct SchemaPlanning;
@@ -31,6 +32,7 @@ struct Surroundings {
   uint64_t disk_bytes = UINT64_MAX;
   std::shared_ptr<const Origins> origins = {};
   std::map<TableId, Timestamp> horizons = {};  // of retention
+  size_t memory_bytes = kAnyMemory;
 };
 
 class Draft {
@@ -44,6 +46,7 @@ class Draft {
   const CatalogEntries& entries() const { return *state_.entries; }
 
   FormatVersion format() const { return state_.format; }
+  EntryRoom room() const { return {state_.format, surroundings_->memory_bytes}; }
   const Surroundings& surroundings() const { return *surroundings_; }
   Timestamp now() const { return surroundings_->now; }
   uint64_t new_id() const;  // random, and never 0

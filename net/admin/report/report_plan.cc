@@ -1,4 +1,4 @@
-// One statement reads one field of one series in one block. CQL's totals look back before their range, so the blocks add up.
+// One statement reads one field of one series in one block.
 #include "net/admin/report/report_plan.h"
 
 #include <algorithm>
@@ -9,7 +9,6 @@
 #include "core/base/must.h"
 #include "core/base/utf8.h"
 #include "core/data/identifier.h"
-#include "core/data/value.h"
 
 namespace ringlet::http {
 namespace {
@@ -31,17 +30,6 @@ std::string report_series_name(const series::TagList& tags) {
   }
   name.pop_back();
   return printable(name);
-}
-
-std::string report_time_term(const Column& time, series::Time ms) {
-  return time.type->kind == TypeKind::timeuuid ? "minTimeuuid((timestamp) " + std::to_string(ms) + ")"
-                                               : std::to_string(ms);
-}
-
-std::string report_floor(const std::string& time, const series::WindowRule& rule) {
-  return "floor(" + time + ", " +
-         (rule.months != 0 ? std::to_string(rule.months) + "mo" : std::to_string(rule.length) + "ms") + ", " +
-         to_literal(*native_type(TypeKind::text), rule.zone) + ")";
 }
 
 }  // namespace
@@ -119,15 +107,7 @@ std::string ReportPlan::table_name() const {
   return quote_if_needed(table_->keyspace) + '.' + quote_if_needed(table_->name);
 }
 
-ReportStatement ReportPlan::listing() const {
-  std::string selected, groups;
-  for (const Column* column : listed_) {
-    add_to_cql_list(selected, quote_if_needed(column->name));
-    if (column->kind == ColumnKind::clustering) groups = selected;
-  }
-  if (groups.empty()) return {"SELECT DISTINCT " + selected + " FROM " + table_name()};
-  return {"SELECT " + selected + " FROM " + table_name() + " GROUP BY " + groups + " ALLOW FILTERING"};
-}
+series::Statement ReportPlan::listing() const { return series::listing_statement(description_, {}, listed_); }
 
 Status ReportPlan::add_listed(Row row) {
   MUST(row.size() == listed_.size());
@@ -169,47 +149,14 @@ void ReportPlan::add_buckets(Row row) {
   if (partitions > kReportBucketsMax || bucket_bytes_ > kReportBucketBytesMax) buckets_.clear();
 }
 
-std::string ReportPlan::call(const series::Field& field) const {
-  const std::string column = quote_if_needed(field.numbers[0]->name);
-  if (aggregate_ == "increase" || aggregate_ == "time_weighted_avg") return aggregate_ + '(' + column + ')';
-  // CQL's first and last follow the clustering order.
-  std::string function = aggregate_;
-  if (description_.time->descending && (function == "first" || function == "last"))
-    function = function == "first" ? "last" : "first";
-  return function + "(reading(" + column + "))";
-}
-
-ReportStatement ReportPlan::values_of(const Key& key, const series::Field& field, const ReportBlock& block,
-                                      const series::WindowRule& rule) const {
-  const std::string time = quote_if_needed(description_.time->name), value = call(field);
-  std::string groups = block.starts.size() > 1 ? report_floor(time, rule) : "";
-  ReportStatement statement{
-      "SELECT " + value + (groups.empty() ? "" : ", " + groups) + " FROM " + table_name() + " WHERE ",
-      {key.begin(), key.end()}};
-  std::string& text = statement.text;
-  for (const Column* column : key_) text += quote_if_needed(column->name) + " = ? AND ";
-  for (const auto& [place, values] : buckets_) {
-    std::string markers;
-    for (const Bytes& bucket : values) {
-      add_to_cql_list(markers, "?");
-      statement.values.emplace_back(bucket);
-    }
-    text += quote_if_needed(listed_[place]->name) + " IN (" + markers + ") AND ";
-  }
-  text += time + " >= " + report_time_term(*description_.time, block.starts[0]) + " AND " + time + " < " +
-          report_time_term(*description_.time, block.end);
-  // A bucket among the clustering columns may sort against the time, so each one gives its own first or last value.
-  std::string order;
-  for (const Column* bucket : description_.buckets) {
-    if (bucket->kind != ColumnKind::clustering || (aggregate_ != "first" && aggregate_ != "last")) continue;
-    add_to_cql_list(groups, quote_if_needed(bucket->name));
-    order = aggregate_ == "last" ? " ORDER BY max(" + time + ")" : " ORDER BY min(" + time + ") DESC";
-  }
-  if (!groups.empty()) text += " GROUP BY " + groups;
-  // Without HAVING, the sum and the mean of no values would be zero, as in Cassandra.
-  const bool holds = aggregate_ == "time_weighted_avg" && !groups.empty();
-  text += (holds ? " FILL(previous)" : " HAVING " + value + " IS NOT NULL") + order + " ALLOW FILTERING";
-  return statement;
+series::Statement ReportPlan::values_of(const Key& key, const series::Field& field, const ReportBlock& block,
+                                        const series::WindowRule& rule) const {
+  series::Selection selection{.times = {block.starts[0], block.end - 1}};
+  for (size_t i = 0; i < key_.size(); ++i) selection.conditions.push_back({key_[i], {key[i]}});
+  for (const auto& [place, values] : buckets_)
+    selection.conditions.push_back({listed_[place], {values.begin(), values.end()}});
+  return series::windows_statement(description_, selection,
+                                   {&field, aggregate_, block.starts.size() > 1 ? rule : series::WindowRule{}});
 }
 
 double ReportPlan::value_without_row() const {

@@ -1,7 +1,6 @@
-// ReportPlan: the series of a report, and the CQL that lists them and computes their values. It aggregates nothing itself. Pure.
+// ReportPlan: the series of a report, and its questions to the planner (core/series/statements.h). It aggregates nothing itself. Pure.
 //
 // Always holds
-//   - names are quoted, and the values of keys are bound
 //   - it holds at most kReportSeriesMax series and kReportColumnsMax columns, and a bounded number of bytes for their keys and buckets
 #pragma once
 
@@ -13,6 +12,7 @@
 #include <vector>
 
 #include "core/series/description.h"
+#include "core/series/statements.h"
 #include "core/series/tags.h"
 #include "net/admin/report/report_period.h"
 
@@ -20,11 +20,6 @@ namespace ringlet::http {
 
 inline constexpr size_t kReportSeriesMax = 2000, kReportColumnsMax = 10'000;
 inline constexpr const char* kReportAggregates = "avg|mean|min|max|sum|count|first|last|increase|time_weighted_avg";
-
-struct ReportStatement {
-  std::string text;
-  std::vector<BytesView> values = {};  // point into the plan
-};
 
 class ReportPlan {
  public:
@@ -36,16 +31,16 @@ class ReportPlan {
   static Result<ReportPlan> make(TableRef table, const std::vector<std::string>& columns, const std::string& aggregate,
                                  std::vector<series::TagList> selection);
 
-  ReportStatement listing() const;
+  series::Statement listing() const;
   Status add_listed(Row row);
   const std::set<Series>& all_series() const { return series_; }
   // The report has a column for each field of each series. Its name includes the field only if there are several.
   const std::vector<series::Field>& fields() const { return fields_; }
   std::string column_name(const Series& one, const series::Field& field) const;
 
-  // A row has the value, and then the window's start if the block has several. Of several rows for a window, the last one counts.
-  ReportStatement values_of(const Key& key, const series::Field& field, const ReportBlock& block,
-                            const series::WindowRule& rule) const;
+  // A row has the window's start if the block has several, and then the value. Of several rows for a window, the last one counts.
+  series::Statement values_of(const Key& key, const series::Field& field, const ReportBlock& block,
+                              const series::WindowRule& rule) const;
   double value_without_row() const;  // NaN: none
 
  private:
@@ -53,7 +48,6 @@ class ReportPlan {
   Status add_field(const std::string& column);
   Status add_selecting_column(const std::string& tag_name);
   void add_buckets(Row row);
-  std::string call(const series::Field& field) const;
   std::string table_name() const;
 
   TableRef table_;

@@ -226,10 +226,10 @@ class ReportRun {
     std::vector<double> values(width * block.starts.size(), plan.value_without_row());
     size_t column = 0;
     const TakeRow place = [&](ReportPlan::Row row, const ResultMetadata& metadata) {
-      const series::Time start = row.size() > 1 && row[1] ? ByteReader(*row[1]).big<int64_t>() : INT64_MIN;
+      const series::Time start = row.size() > 1 && row[0] ? ByteReader(*row[0]).big<int64_t>() : INT64_MIN;
       const auto line = static_cast<size_t>(std::ranges::lower_bound(block.starts, start) - block.starts.begin());
-      if (row[0] && line < block.starts.size())
-        values[line * width + column] = series::number_of(*metadata.columns[0].type, *row[0]);
+      if (row.back() && line < block.starts.size())
+        values[line * width + column] = series::number_of(*metadata.columns.back().type, *row.back());
       return Status{};
     };
     for (const ReportPlan::Series& one : plan.all_series())
@@ -258,7 +258,7 @@ class ReportRun {
            partner_of(*replicas->ring(), node_.info().host_id) != nullptr;
   }
 
-  Task<Status> read(ReportStatement statement, const TakeRow& take) {
+  Task<Status> read(series::Statement statement, const TakeRow& take) {
     QueryOptions options{.consistency = report_level(text("consistency")), .page_size = kReportPageRows};
     for (const BytesView value : statement.values) options.values.push_back({BoundValue::Kind::bytes, value});
     std::optional<Bytes> state;

@@ -110,9 +110,11 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
   for (const auto& [name, keyspace] : state.schema->keyspaces)
     for (const auto& [table_name, table] : keyspace->tables)
       horizons[table->id] = node_.shards()[ShardId{0}].horizons.current->of(table->id);
+  const size_t memory_bytes = node_.info().memory_bytes;
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
-    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins, horizons}));
+    TRY(SetupPlan planned,
+        plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins, horizons, memory_bytes}));
     if (order.author == SetupAuthor::hub && !sources_.is_hub_admin)
       TRY_STATUS(check_hub_limits(order.file, state, planned.after));
     return planned;

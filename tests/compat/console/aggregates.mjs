@@ -1,9 +1,7 @@
 // Charts that group series and choose an aggregate, and how silence looks.
 import { base, cql, must, open, same, test } from "./browser.mjs";
 import { inspect, onDarkPhone, query } from "./nodes.mjs";
-import { pointsOfWindows, windowFor } from "./web/aggregates.js";
 import { literal } from "./web/cql.js";
-import { callOf } from "./web/layout.js";
 import { day, hour, minute } from "./web/scales.js";
 import { paceOf, runsOf, silenceOf } from "./web/silence.js";
 
@@ -27,18 +25,8 @@ test("Silence is measured against a series' own pace, and breaks its line", () =
   same([runs([0, 1, 3, 4, 5, 6, 11, 12, 13, 14]), runs([0, 1, 90]), runs([0, 90], { pace: 1 }), runs([0, 60, 180], { pace: 1, interval: 60 })], [[6, 4], [2, 1], [1, 1], [2, 1]]);
 });
 
-test("A window without readings has no point, windows are bounded, and a constant cannot end its statement", () => {
-  const rows = [["2026-01-01", "0.0", "0"], ["2026-01-02", "0.0", "3"]];
-  same(pointsOfWindows(rows, [{ name: "v" }])[0].map(({ at, value }) => [at, value]), [[Date.UTC(2026, 0, 2), 0]]);
-  same([windowFor({ from: 0, to: 365 * day }, minute, 0), windowFor({ from: 0, to: day }, minute, 0), windowFor({ from: 0, to: day }, 0, hour)], [6 * hour, minute, hour]);
+test("A constant cannot end its statement", () => {
   same([literal("it's"), literal("-1.5e-3", "double"), literal("1; DROP", "int"), literal("1--", "int")], ["'it''s'", "-1.5e-3", "'1; DROP'", "'1--'"]);
-});
-
-test("A chart's mean and sum of integers are neither rounded nor wrapped around", async () => {
-  await cql(`CREATE TABLE ${space}.large (k int PRIMARY KEY, i int, b bigint)`);
-  for (const k of [1, 2]) await cql(`INSERT INTO ${space}.large (k, i, b) VALUES (${k}, -200000000${k}, ${9e18})`);
-  const calls = [{ name: "i", type: "int" }, { name: "b", type: "bigint" }].flatMap((column) => [callOf("avg", { numbers: [column] }), callOf("sum", { numbers: [column] })]);
-  same((await query(`SELECT ${calls} FROM ${space}.large`)).rows, [[-2000000001.5, -4000000003, 9e18, 18e18]]);
 });
 
 test("A silent series says so in the list and the legend, on an axis that runs to now, until it reports again", async () => {
@@ -75,7 +63,7 @@ test("A chart groups by a tag with each aggregate, lists groups without readings
   await page.getByRole("radio", { name: "1 d" }).check();
   await page.getByLabel("Window").selectOption("15 minutes");
   same([await legend(page, "bdi"), (await legend(page, ".silence"))[1]], [[room, "attic", `(no ${tag})`], "silent for 3 d"]);
-  const expected = { Mean: "9.429", Minimum: "1", Maximum: "24", Count: "7", "Last value": "6", Median: "6", "95th percentile": "24", Increase: "19", Sum: "66" };
+  const expected = { Mean: "9.429", Minimum: "1", Maximum: "24", Count: "7", "Last value": "6", Median: "6", "95th percentile": "24", Increase: "19", "Sum of readings": "66" };
   for (const [label, value] of Object.entries(expected)) {
     await page.getByLabel("Aggregate").selectOption({ label });
     same([label, ...(await legend(page, "b")).slice(0, 2)], [label, value, ""]);
@@ -98,7 +86,7 @@ test("Aggregates cover partitions by day, descending time UUIDs and booleans, in
   const values_list = rows.map(([pump, at, runs]) => [`2025-03-${at.slice(0, 2)}`, pump, Date.parse(`2025-03-${at}Z`), runs]);
   await query(`INSERT INTO ${space}.pumps (site, day, pump, at, runs) VALUES (7, ?, ?, maxTimeuuid((timestamp) ?), ?)`, { values_list });
   const page = await open(address("chart", "pumps", [["7", "a"]], [], { window: day }), { zone: "Europe/Berlin" });
-  for (const [by, label, values] of [["No grouping", "Sum", ["2"]], ["pump", "Last value", ["0", "1"]], ["site", "Mean", ["0.75"]], ["All series as one", "Last value", ["0"]]]) {
+  for (const [by, label, values] of [["No grouping", "Sum of readings", ["2"]], ["pump", "Last value", ["0", "1"]], ["site", "Mean", ["0.75"]], ["All series as one", "Last value", ["0"]]]) {
     await page.getByLabel("Group by").selectOption(by);
     await page.getByLabel("Aggregate").selectOption({ label });
     same([by, await legend(page, "b"), await page.locator(".chart-state").textContent()], [by, values, "Last reading 2 Mar 2025, 04:00"]);

@@ -82,12 +82,16 @@ test("A year of readings is drawn from a few hundred buckets that keep a spike, 
   await cql(`CREATE TABLE ${space}.year (series text, time timestamp, nanos int, host text STATIC, load int, other double, PRIMARY KEY (series, time, nanos))`);
   await insertAll(`INSERT INTO ${space}.year (series, time, nanos, load) VALUES (?, ?, 0, ?)`, rows);
   const page = await open(tablePath(space, "year"));
+  let received = 0;
+  page.on("response", async (response) => {
+    const { lines = [] } = response.url().endsWith("/chart") ? await response.json().catch(() => ({})) : {};
+    received += lines.flatMap(({ points }) => points).length;
+  });
   await page.getByRole("row", { name: /host=<b>a 0 3\d Dec 2025/ }).getByRole("link").click();
   await settled(page, ended);
-  let received = 0;
-  page.on("response", async (response) => response.url().endsWith("/query") && (received += (await response.json().catch(() => ({}))).rows?.length ?? 0));
   await chooseRange(page, "All", ended);
   await page.getByText("Each point is the mean of 1 day").waitFor();
+  await until("the points are counted", async () => received >= 365);
   same([await pointsDrawn(page), await page.locator(".canvas .values text").last().textContent(), received < 2000], [365, "1,000", true]);
   await page.locator(".canvas").press("ArrowLeft");
   await page.locator(".canvas").press("ArrowLeft");

@@ -79,12 +79,16 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
 
     await press(page, "Back up now");
     same(await page.getByLabel("Destination").inputValue(), destination);
-    await page.getByRole("button", { name: "Back up", exact: true }).click();
-    await page.getByRole("alert").getByText("are encrypted. Choose their key file.").waitFor();
-    await page.getByLabel("Key file").setInputFiles(await key.path());
+    same(await page.getByLabel("Key file").isVisible(), false); // the schedule has the key
     await submit(page, "Back up");
     await submit(page, "Done");
     same((await call(node.url, "/api/v1/remote-backups/list", { destination, scheduled: true })).backups.map(({ encrypted }) => encrypted), [true, true]);
+    await press(page.getByRole("region", { name: "Backup targets" }), "Verify…");
+    await submit(page, "Verify");
+    const { last } = await call(node.url, "/api/v1/remote-backups");
+    same([last.kind, last.problem, last.ended_ms > 0], ["verify", "", true]);
+    const listed = spawnSync(process.env.RINGLET_BINARY, ["backup", "list", "--host", new URL(node.url).host], { encoding: "utf8" });
+    same([listed.stderr, listed.stdout.match(/full, encrypted/g)?.length], ["", 2]);
 
     await press(page.getByRole("region", { name: "Backup targets" }), "Restore…");
     await page.getByLabel("Keyspace").fill("plant");

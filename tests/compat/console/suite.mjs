@@ -7,6 +7,8 @@ import "./api.mjs";
 import "./scripts.mjs";
 import "./charts.mjs";
 import "./aggregates.mjs";
+import "./planner.mjs";
+import "./help_desk.mjs";
 import "./series.mjs";
 import "./influxql.mjs";
 import "./forms.mjs";

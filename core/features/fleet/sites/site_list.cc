@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/base/numbers.h"
+#include "core/catalog/help_desk.h"
 
 namespace ringlet::fleet {
 namespace {
@@ -141,7 +142,7 @@ bool may_see_sites(const Schema& schema, const Identity& who) {
               return may(schema, who.role, Permission::select, table_resource(name, table.first));
             }));
   };
-  if (may_read(kFleetKeyspace)) return true;
+  if (may_read(kFleetKeyspace) || kListingSites.is_open_to(schema, who.role)) return true;
   std::set<std::string> sent;
   for (const SiteRoleRef& site : sites_in(schema.access)) sent.insert(site->keyspaces.begin(), site->keyspaces.end());
   return !sent.empty() && std::ranges::all_of(sent, may_read);

@@ -139,7 +139,7 @@ std::unexpected<Error> already_matched_by(const std::string& filter, const MqttR
 void restore_rules(const EntryRestore& restore) {
   CatalogEntries entries = restore.existing;
   for (const MqttRule& rule : rules_in(restore.backup)) {
-    auto entry = plan_new_rule(entries, rule);
+    auto entry = plan_new_rule(entries, rule, {restore.active});
     if (Status readable = check_rule_format(rule, restore.active); !readable) entry = fail(std::move(readable).error());
     restore.notes.push_back(entry ? "restored the MQTT rule " + rule.filter
                                   : "the MQTT rule " + rule.filter + " was not restored: " + entry.error().detail);
@@ -391,17 +391,14 @@ Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule) {
   return {};
 }
 
-Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule) {
+Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule, const EntryRoom& room) {
   TRY_STATUS(check_filter(rule.filter));
   if (rule.filter.starts_with("$share/") && share_prefix(rule.filter).empty())
     return fail(Errc::invalid,
                 "a shared subscription needs a group without wildcards, and a filter: write $share/GROUP/FILTER");
-  const CatalogEntries stored = entries_under(entries, kMqttEntryPrefix);
-  if (stored.contains(rule.filter)) return already_matched_by(rule.filter, rule);
+  if (entries.contains(std::string(kMqttEntryPrefix) + rule.filter)) return already_matched_by(rule.filter, rule);
   TRY_STATUS(check_other_rules(entries, rule));
-  if (stored.size() >= kRulesMax)
-    return fail(Errc::invalid,
-                "the ring has " + std::to_string(kRulesMax) + " MQTT rules, which is the limit: remove one");
+  TRY_STATUS(room.check(count_under(entries, kMqttEntryPrefix), kRulesLeast, "MQTT rules"));
   return entry_of(rule);
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/catalog/entry_kind.h"
+#include "core/catalog/entry_limits.h"
 #include "core/catalog/format_version.h"
 #include "core/features/ingest/batch.h"
 #include "core/replication/rules/consistency.h"
@@ -20,6 +21,7 @@
 namespace ringlet::ingest {
 
 inline constexpr std::string_view kMqttEntryPrefix = "mqtt/";
+inline constexpr size_t kRulesLeast = 256;                      // the limit with any memory
 inline constexpr std::string_view kListenerName = "@listener";  // stands for the listener among the names of sources
 
 enum class PayloadFormat : uint8_t { automatic = 0, value = 1, json = 2, line = 3 };  // frozen values
@@ -98,7 +100,8 @@ SetEntry entry_of(const MqttRule& rule);
 // Errc::exists if a stored rule with another filter takes the same topics from one of its sources, or would need another subscription
 // for some of them. A stored rule that keeps its sources passes.
 Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule);
-Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule);  // Errc::exists, Errc::invalid
+// Errc::exists, Errc::invalid
+Result<SetEntry> plan_new_rule(const CatalogEntries& entries, const MqttRule& rule, const EntryRoom& room = {});
 Result<SetEntry> plan_rule_removal(const CatalogEntries& entries, const std::string& filter);  // Errc::not_found
 
 }  // namespace ringlet::ingest

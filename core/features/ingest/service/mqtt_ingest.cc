@@ -2,10 +2,13 @@
 #include "core/features/ingest/service/mqtt_ingest.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 #include <utility>
 
 #include "core/base/numbers.h"
 #include "core/catalog/catalog_retry.h"
+#include "core/catalog/entry_limits.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/twin_names.h"
 #include "core/features/ingest/sources/rule_binding.h"
@@ -37,11 +40,12 @@ MqttIngest::Rules MqttIngest::rules() {
   if (entries_ == node_.catalog().entries()) return rules_;
   entries_ = node_.catalog().entries();
   const Rules before = std::exchange(rules_, std::make_shared<const std::vector<MqttRule>>(rules_in(*entries_)));
+  std::map<std::string_view, const MqttRule*> current;
+  for (const MqttRule& rule : *rules_) current[rule.filter] = &rule;
   if (before)
     for (const MqttRule& rule : *before)
-      if (std::ranges::count(*rules_, rule) == 0) suggestions_.erase(rule.filter);
-  std::erase_if(by_filter_,
-                [this](const auto& entry) { return std::ranges::count(*rules_, entry.first, &MqttRule::filter) == 0; });
+      if (!current.contains(rule.filter) || *current[rule.filter] != rule) suggestions_.erase(rule.filter);
+  std::erase_if(by_filter_, [&current](const auto& entry) { return !current.contains(entry.first); });
   std::vector<std::string> names;
   for (const auto& entry : entries_under(*entries_, kSourceEntryPrefix)) names.push_back(entry.first);
   if (!before || *before != *rules_ || !std::ranges::includes(names, source_names_)) ingest_.mixed_series() = {};
@@ -172,9 +176,10 @@ Task<Result<bool>> MqttIngest::add_rule(MqttRule rule, std::optional<UnknownName
   rule = with_defaults(std::move(rule), unknown, *catalog.entries(), table);
   if (find_rule(*catalog.entries(), rule.filter) == rule) co_return co_await prepare_table(rule, administrator);
   CO_TRY_STATUS(require_format(catalog.format(), kCatalogEntriesFormat, kFeature));
-  CO_TRY_STATUS(plan_new_rule(*catalog.entries(), rule));
+  const EntryRoom room{catalog.format(), node_.info().memory_bytes};
+  CO_TRY_STATUS(plan_new_rule(*catalog.entries(), rule, room));
   CO_TRY(const bool created, co_await prepare_table(rule, administrator));
-  EntryPlan plan = [&rule](const Schema&, const CatalogEntries& entries) { return plan_new_rule(entries, rule); };
+  EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) { return plan_new_rule(entries, rule, room); };
   CO_TRY_STATUS(co_await change_entry(catalog, kFeature, std::move(plan)));
   co_return created;
 }

@@ -112,6 +112,15 @@ TEST_SUITE("remote_backup") {
     CHECK_FALSE(decode_backup_part(encode_backup_part(part, {}, test_random()), {}));
   }
 
+  TEST_CASE("an outcome has version 2 only with the time of its end") {
+    BackupOutcome outcome;
+    const Bytes untimed = encode_backup_outcome(outcome);
+    outcome.ended = Timestamp{3};
+    CHECK_EQ(untimed.front(), 1);
+    CHECK_EQ(encode_backup_outcome(outcome), '\x02' + untimed.substr(1) + '\x06');
+    CHECK_EQ(decode_backup_outcome(encode_backup_outcome(outcome)).value().ended.raw, 3);
+  }
+
   TEST_CASE("a manifest hides its secrets, names the wrong key, and cannot name a path") {
     BackupManifest manifest = manifest_with_roles();
     const Bytes bytes = encode_backup_manifest(manifest, test_key(), test_random());

@@ -47,14 +47,37 @@ TEST_SUITE("overview") {
     tile.aggregate = "writetime";
     CHECK_FALSE(decode_tile(encode_tile(tile)));
   }
+  TEST_CASE("a total has frozen bytes, and waits for format version 5") {
+    Tile total = sample_tile("a");
+    total.is_total = true;
+    CHECK(plan_tile({}, kOverviewFormat, total, false).error().detail.contains("finalize"));
+    const Bytes bytes = *plan_tile({}, kTotalsFormat, total, false).value().value;
+    CHECK_EQ(to_hex(bytes), "020161014c01430a016b017401017601010173017800c151800003617667035554430000");
+    CHECK(decode_tile(bytes).value().is_total);
+  }
+  TEST_CASE("beyond twelve charts their lines count, and a tile over the limit can still be changed") {
+    constexpr size_t kLittleMemory = size_t{16} << 20;
+    CatalogEntries entries;
+    Tile chart{.keyspace = "k", .table = "t", .columns = {"v"}, .is_chart = true, .group_by = "s"};
+    for (size_t i = 0; i < kChartsLeast; ++i) {
+      chart.name = std::to_string(i);
+      store(entries, plan_tile(entries, kOverviewFormat, chart, false));
+    }
+    chart.name = "more";
+    CHECK(plan_tile(entries, kOverviewFormat, chart, false).error().detail.contains("finalize"));
+    CHECK(plan_tile(entries, kNewestFormat, chart, false, kLittleMemory).error().detail.contains("96 lines"));
+    store(entries, plan_tile(entries, kNewestFormat, chart, false, size_t{64} << 20));
+    chart.unit = "W";
+    CHECK(plan_tile(entries, kNewestFormat, chart, true, kLittleMemory));
+  }
   TEST_CASE("a restore adds tiles up to the limit, and display links only in a take-over") {
     CatalogEntries backup, own;
-    for (size_t i = 0; i < kTilesMax; ++i)
+    for (size_t i = 0; i < kTilesLeast; ++i)
       store(backup, plan_tile(backup, kOverviewFormat, sample_tile(std::to_string(i)), false));
     store(backup, plan_link(backup, kOverviewFormat, "hall", link_for("abc", {})));
     store(own, plan_tile(own, kOverviewFormat, sample_tile("own"), false));
     const CatalogEntries merged = restored(backup, own, kOverviewFormat, false);
-    CHECK_EQ(tiles_in(merged).size(), kTilesMax);
+    CHECK_EQ(tiles_in(merged).size(), kTilesLeast);
     CHECK(find_tile(merged, "own"));
     CHECK_FALSE(opens_display(merged, "abc"));
     CHECK(opens_display(restored(backup, {}, kOverviewFormat, true), "abc"));
