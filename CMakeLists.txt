@@ -82,7 +82,7 @@ if(EXISTS ${CMAKE_SYSROOT}/usr/include/mbedtls/gcm.h)  # public only before vers
                                                       LINKER:--wrap=mbedtls_gcm_setkey,--wrap=mbedtls_gcm_free)
 endif()
 ringlet_folder(net/peer LINKS core/peer net/transport)
-ringlet_folder(net/cql LINKS core/node net/transport thirdparty::lz4)
+ringlet_folder(net/cql LINKS core/compression core/node net/transport thirdparty::lz4)
 ringlet_folder(net/client/io LINKS core/os thirdparty::cares)
 ringlet_folder(net/client WITHOUT io LINKS net/client/io core/features/alerts core/features/stores core/features/fleet/intake net/cql thirdparty::llhttp thirdparty::lz4)
 foreach(library ringlet_net_client_io ringlet_net_client)

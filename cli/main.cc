@@ -6,6 +6,7 @@
 #include "cli/serve/self_restart.h"
 #include "cli/shell/terminal/terminal.h"
 #include "cli/version.h"
+#include "cli/words/foreign_words.h"
 #include "cli/words/nearest.h"
 #include "core/base/error_payload.h"
 #include "core/os/crash_report.h"
@@ -23,11 +24,11 @@ const Group kGroups[] = {
     {"Run a node", {add_serve, add_setup, add_invite, add_decommission}},
     {"Work with data",
      {add_cql, add_import, add_export, add_report, add_mqtt, add_dataset, add_sstable, add_lake, add_uplink, add_rollup,
-      add_compare}},
+      add_retention, add_tile, add_compare}},
     {"Monitor a node",
      {add_status, add_alert, add_ring, add_log, add_diagnose, add_tables, add_clock, add_cert, add_inspect}},
     {"Back up and restore", {add_snapshot, add_restore, add_backup, add_job}},
-    {"Manage access", {add_role, add_token}},
+    {"Manage access", {add_role, add_grant, add_token}},
     {"Maintain data files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
     {"Manage a gateway", {add_firmware, add_gateway}},
     {"Manage a fleet", {add_site, add_hub, add_rollout}},
@@ -82,6 +83,7 @@ Usage usage_of(const CommandLine& line) {
                     {"cql", "open a CQL shell, or run statements"},
                     {"import", "load CSV or line protocol"},
                     {"export", "write a table to a CSV file"},
+                    {"report", "print a period as CSV, with a column for each series"},
                     {"mqtt", "map MQTT topics to tables"},
                     {"alert", "send messages about readings, silent sensors and health"},
                     {"rollup", "aggregate a table by time window"},
@@ -93,6 +95,7 @@ Usage usage_of(const CommandLine& line) {
                     {"restore", "restore a backup or a snapshot"},
                     {"role", "manage logins"},
                     {"token", "manage API tokens for devices and scripts"},
+                    {"setup", "export or apply the schema, rules and roles as one file"},
                     {"manual", "read or search the manual"}};
   for (const auto& verb : line.verbs()) usage.verbs.push_back(verb->usage());
   return usage;
@@ -111,6 +114,8 @@ int wrong_usage(const std::string& what) {
 }
 
 int no_such_command(const CommandLine& line, const std::string& name) {
+  if (const std::string_view advice = advice_for_command(name); !advice.empty())
+    return wrong_usage("unknown command '" + name + "': " + std::string(advice));
   std::vector<std::string> names;
   for (const auto& verb : line.verbs()) names.push_back(verb->name());
   const std::string meant = did_you_mean(name, names);
@@ -123,5 +128,5 @@ int no_such_command(const CommandLine& line, const std::string& name) {
 int main(int argc, char** argv) {
   const ringlet::SignalStack signal_stack;
   ringlet::report_crashes(ringlet::cli::running_program());
-  return ringlet::cli::run({argv + 1, argv + argc});
+  return ringlet::cli::run(ringlet::cli::own_words({argv, argv + argc}));
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # release.sh [ARCH...]: builds what people install, for amd64, arm64 and armhf (or some of them), into build/dist.
 #
-# For each: a tarball, a Debian package, a container image and a symbol file. Beside them a Compose file, a StatefulSet,
-# SHA256SUMS and its signature, made with the private key
+# For each: a tarball, a Debian package, two container images (one is for test suites) and a symbol file. Beside them a Compose file,
+# a StatefulSet, SHA256SUMS and its signature, made with the private key
 # (PEM, P-256) that RINGLET_SIGNING_KEY names, or with one of this checkout. The same binaries make the same files, whenever they are packed;
 # only signatures differ.
 set -euo pipefail
@@ -52,6 +52,8 @@ pack() {
     gzip -9n >"$dist/$name.tar.gz"
   toolchains/release/deb.sh "$dist/$name" "$1" "$version" "$dist/ringlet_${version}_$1.deb"
   python3 toolchains/release/oci_image.py "$dist/$name/ringlet" <(ca_bundle "$1") "$1" "$version" "$SOURCE_DATE_EPOCH" "$dist/$name.oci.tar"
+  python3 toolchains/release/oci_image.py "$dist/$name/ringlet" <(ca_bundle "$1") "$1" "$version" "$SOURCE_DATE_EPOCH" \
+    "$dist/ringlet-for-tests-$version-$1.oci.tar" for-tests
   cp "build/$(preset_of "$1")/ringlet.symbols" "$dist/$name.symbols"
   rm -r "${dist:?}/$name"
 }

@@ -15,7 +15,11 @@ int store_destination(const AlertWork& work) {
   if (work.has("--url") == work.has("--url-file") && (work.has("--url") || !work.body.contains("change")))
     return wrong_usage("specify either --url or --url-file");
   const Json format = work.action == "heartbeat" ? Json{{"format", "heartbeat"}} : Json::object();
-  return show(work, send(work, "POST", "/destinations", format), alert_destinations_text);
+  const auto response = send(work, "POST", "/destinations", format);
+  if (work.action != "destination add") return show(work, response, alert_destinations_text);
+  return print_answer(response, work.admin.json, [&work](const Json& json) {
+    std::fputs(alert_destinations_text(only_entries(json, "destinations", {{"name", work.name}})).c_str(), stdout);
+  });
 }
 
 int remove_destination(const AlertWork& work) {

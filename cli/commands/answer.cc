@@ -29,6 +29,17 @@ int print_answer(const Result<std::string>& answer, bool as_json, const std::fun
   return kDone;
 }
 
+Json only_entries(Json listing, const char* list, const Json& wanted) {
+  Json kept = Json::array();
+  for (const Json& entry : listing.at(list)) {
+    bool is_wanted = true;
+    for (const auto& [name, value] : wanted.items()) is_wanted &= entry.value(name, Json()) == value;
+    if (is_wanted) kept.push_back(entry);
+  }
+  listing[list] = std::move(kept);
+  return listing;
+}
+
 Status whole_name(const std::string& full) {
   if (!full.starts_with('.') && !full.ends_with('.')) return {};
   return fail(Errc::invalid, "'" + printable(full) + "' is not a valid name: use KEYSPACE.TABLE or KEYSPACE");

@@ -18,6 +18,9 @@ using Json = nlohmann::json;
 // The exit code. `print` gets the answer parsed; where it asks for what is not there, that is an error in words.
 int print_answer(const Result<std::string>& answer, bool as_json, const std::function<void(const Json&)>& print);
 
+// For the text that `add` prints: a listing whose member `list` has only the entries with the members of `wanted`.
+Json only_entries(Json listing, const char* list, const Json& wanted);
+
 // Asks "QUESTION [y/N]" if a person is at the terminal. True without asking otherwise, so that scripts go on.
 bool operator_confirms(const std::string& question);
 bool has_operator();

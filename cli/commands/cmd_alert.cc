@@ -126,7 +126,12 @@ int store_rule(const AlertWork& given) {
       work.body.erase("lower");
     }
   }
-  return show(work, send(work, "POST", ""), alert_rules_text);
+  if (work.action != "add") return show(work, send(work, "POST", ""), alert_rules_text);
+  return print_answer(send(work, "POST", ""), work.admin.json, [&work](const Json& json) {
+    const Json added =
+        only_entries(only_entries(json, "rules", {{"name", work.name}}), "firing", {{"rule", work.name}});
+    std::fputs(alert_rules_text(added).c_str(), stdout);
+  });
 }
 
 int remove_rule(const AlertWork& work) { return show(work, send(work, "DELETE", ""), alert_rules_text); }

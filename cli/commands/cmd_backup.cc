@@ -112,7 +112,13 @@ int schedule(const BackupWork& work) {
       return wrong_usage("backup schedule add requires --every, such as 6h, or --at, such as 02:00");
     (*body)["every_seconds"] = 86400;
   }
-  return body ? call(work, "POST", "/schedule", print_remote_status, *body) : wrong_usage(body.error().detail);
+  if (!body) return wrong_usage(body.error().detail);
+  const auto print_added = [&work](const Json& json) {
+    const auto address = store_address(work.destination, work.store);
+    const Json added = only_entries(json, "schedules", {{"destination", address ? address->url : ""}});
+    print_remote_status(added.at("schedules").empty() ? json : added);
+  };
+  return call_remote_backups({work.admin, work.store, work.destination, "POST", "/schedule"}, *body, print_added);
 }
 
 int list_schedules(const BackupWork& work) {

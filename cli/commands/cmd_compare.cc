@@ -18,7 +18,7 @@ struct CompareCommand {
   CqlFlags here, there = {.host = "", .login = {}, .tls = {}};
   std::string name_there;
   uint32_t timeout_seconds = 30;
-  bool json = false;
+  bool json = false, ignores_timestamps = false;
 };
 
 void print_found(const std::string& table, const Comparison& found) {
@@ -30,7 +30,11 @@ void print_found(const std::string& table, const Comparison& found) {
   std::printf("%s of %s identical in both clusters; %s only here, %s only there, %s different:\n",
               counted(found.rows, "row").c_str(), table.c_str(), grouped(found.only_here).c_str(),
               grouped(found.only_there).c_str(), grouped(found.different).c_str());
-  for (const std::string& example : found.examples) std::printf("  %s\n", printable(example).c_str());
+  for (size_t i = 0; i < found.examples.size(); ++i)
+    std::printf("  %s: %s\n", printable(found.examples[i]).c_str(), printable(found.differences[i]).c_str());
+  if (found.only_timestamps > 0)
+    std::printf("%s of the different rows %s the same values and other timestamps, which --ignore-timestamps accepts\n",
+                grouped(found.only_timestamps).c_str(), found.only_timestamps == 1 ? "has" : "have");
 }
 
 int run_compare(const CompareCommand& command) {
@@ -42,6 +46,7 @@ int run_compare(const CompareCommand& command) {
   options.columns = split_list(command.columns);
   options.site = command.site;
   options.quiet = command.json;
+  options.ignores_timestamps = command.ignores_timestamps;
   options.silent_seconds_max = static_cast<int>(std::min<uint32_t>(command.timeout_seconds, INT32_MAX));
   auto here = target_of(command.here), there = target_of(command.there);
   if (!here || !there) return fail_with(here ? there.error() : here.error());
@@ -54,8 +59,10 @@ int run_compare(const CompareCommand& command) {
                              {"only_here", found->only_here},
                              {"only_there", found->only_there},
                              {"different", found->different},
-                             {"examples", found->examples}}
-                            .dump()
+                             {"only_timestamps", found->only_timestamps},
+                             {"examples", found->examples},
+                             {"differences", found->differences}}
+                            .dump(-1, ' ', false, Json::error_handler_t::replace)
                             .c_str());
   else
     print_found(command.table, *found);
@@ -82,6 +89,8 @@ void add_compare(CommandLine& line) {
           "--site", &work->site,
           "compare with the rows that an uplink with this --site has sent; ignores the timestamps of static columns")
       ->type_name("NAME");
+  command->add_flag("--ignore-timestamps", work->ignores_timestamps,
+                    "compare only the values, for example after conditional writes to both clusters");
   command->add_option("--with-user", &work->there.login.user, "role for the other cluster")->type_name("NAME");
   command->add_option("--with-password-file", &work->there.login.password_file, "file containing that role's password")
       ->type_name("FILE");

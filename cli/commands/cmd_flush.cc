@@ -3,6 +3,9 @@
 
 namespace ringlet::cli {
 
-void add_flush(CommandLine& line) { add_table_work(line, {"flush", "flushed", "write memtables to sstables"}); }
+void add_flush(CommandLine& line) {
+  add_table_work(
+      line, {.verb = "flush", .done = "flushed", .description = "write memtables to sstables", .takes_ring = false});
+}
 
 }  // namespace ringlet::cli

@@ -122,7 +122,9 @@ int send_rule(const MqttWork& work, const char* method, const char* path, const 
   Json rule{{"filter", work.filter}};
   rule.update(settings);
   const std::string body = rule.dump(-1, ' ', false, Json::error_handler_t::replace);
-  return print_answer(ask_admin(work.admin.address, method, path, body), work.admin.json, print_rules);
+  return print_answer(ask_admin(work.admin.address, method, path, body), work.admin.json, [&work](const Json& json) {
+    print_rules(work.action == "add" ? only_entries(json, "rules", {{"filter", work.filter}}) : json);
+  });
 }
 
 constexpr const char* kOneTarget = "specify either --table KEYSPACE.TABLE or, for line protocol, --keyspace KEYSPACE";

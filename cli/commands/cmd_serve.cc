@@ -22,6 +22,7 @@
 #include "cli/serve/serve_settings.h"
 #include "cli/serve/server.h"
 #include "cli/serve/service_manager.h"
+#include "cli/serve/test_defaults.h"
 #include "cli/serve/watchdog.h"
 #include "cli/version.h"
 #include "core/base/numbers.h"
@@ -85,7 +86,8 @@ bool is_same_file(int one, int other) {
 }
 
 // Scripts wait for this line: for "is ready: CQL on" in the log (c8fff28), or for "serves CQL on" on standard output (49c4b78).
-// Each stream gets its own form. Where both are one file, a script may wait for either, so one line has both.
+// Each stream gets its own form. Where both are one file, a script may wait for either, so one line has both. A person at a terminal
+// needs only one.
 void print_ready_line(const Server& server, const ServeConfig& config) {
   const NodeInfo& info = server.node().info();
   const std::string url = "http://" + join_host_port(server.http().host(), server.http().port()) + "/";
@@ -98,7 +100,7 @@ void print_ready_line(const Server& server, const ServeConfig& config) {
                             counted(info.shards, "shard") + " and " + config.memory + " of memory";
   const std::string serves = "serves CQL on " + cql + " and its page on " + url;
   const bool is_one_stream = is_same_file(STDOUT_FILENO, STDERR_FILENO);
-  server.node().env().log.info("node", is_one_stream ? ready + "; it " + serves : ready);
+  server.node().env().log.info("node", is_one_stream && isatty(STDOUT_FILENO) != 1 ? ready + "; it " + serves : ready);
   if (is_one_stream) return;
   std::printf("ringlet %s %s\n", info.version.c_str(), serves.c_str());
   std::fflush(stdout);
@@ -114,6 +116,8 @@ void tell_ready(const Server& server, const ServeConfig& config) {
   std::fflush(stdout);
   if (server.node().missed_node().is_closed()) return server.node().missed_node().tell();
   print_ready_line(server, config);
+  if (config.for_tests)  // Testcontainers for Python waits for the first two words, which Cassandra logs
+    server.node().env().log.info("node", "Startup complete. This node is for tests, and not for production");
 }
 
 const char* why_stop(int signal_number) {
@@ -304,6 +308,7 @@ void add_serve(CommandLine& line) {
   command->runs([command, config, only_checks] {
     auto merged = merge_settings(*command, *config);
     if (!merged) return fail_with(merged.error());
+    if (merged->for_tests) apply_test_defaults(*merged);
     SelfRestart restart;
     std::optional<int> exit_code;
     while (!exit_code) exit_code = serve(*merged, *only_checks, restart);

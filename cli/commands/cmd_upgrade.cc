@@ -10,8 +10,11 @@ void add_upgrade(CommandLine& line) {
                         .takes_all = true,
                         .path = "upgrade"});
   add_table_work(
-      line,
-      {.verb = "upgrade", .done = "upgraded", .description = "another name for upgradesstables", .takes_all = true});
+      line, {.verb = "upgrade",
+             .done = "upgraded",
+             .description = "an older name for upgradesstables; it does not install a new release",
+             .takes_all = true,
+             .note = "This is `ringlet upgradesstables`. To install a new release, see `ringlet manual upgrade`."});
 }
 
 }  // namespace ringlet::cli

@@ -272,7 +272,7 @@ void add_uplink_sentences(const Json& one, bool is_in_ring, std::vector<std::str
 }
 
 void print_uplinks(const UplinkWork& work, const Json& json) {
-  const Json& all = json.at("uplinks");
+  const Json all = (work.action == "add" ? only_entries(json, "uplinks", {{"name", work.name}}) : json).at("uplinks");
   if (all.empty()) std::puts("there are no uplinks");
   std::vector<std::vector<std::string>> rows;
   std::vector<std::string> sentences;
@@ -337,9 +337,17 @@ int check_target(const UplinkWork& work) {
   const Result<std::string> answer = set_up(work);
   if (const int code = show(work, answer); code != kDone) return code;
   const Json json = Json::parse(*answer, nullptr, false);
-  for (const char* result : {"missing", "different", "denied", "unreachable"})
+  for (const char* result : {"missing", "different", "denied"})
     if (const std::string tables = tables_where(json, "result", result, "to_table"); !tables.empty())
       return fail_with({Errc::invalid, "the check of the target failed for " + tables + ": " + result, {}});
+  // This result also stands for a target that responds, but rejects the login or the request. Only the detail says which.
+  for (const Json& check : json.value("checks", Json::array()))
+    if (check.value("result", "") == "unreachable")
+      return fail_with({Errc::invalid,
+                        "the check of the target failed for " +
+                            tables_where(json, "result", "unreachable", "to_table") + ": " +
+                            printable(check.value("detail", "")),
+                        {}});
   return kDone;
 }
 

@@ -89,7 +89,9 @@ int run_source_action(const AdminOptions& admin, const std::string& action, cons
     if (!newer) break;
     answer = std::move(newer);
   }
-  return print_answer(answer, admin.json, print_sources);
+  return print_answer(answer, admin.json, [&](const Json& json) {
+    print_sources(action == "source add" ? only_entries(json, "sources", {{"name", name}}) : json);
+  });
 }
 
 }  // namespace ringlet::cli

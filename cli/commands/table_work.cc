@@ -12,6 +12,7 @@
 #include "cli/client/task_lines.h"
 #include "cli/client/text_table.h"
 #include "cli/commands/answer.h"
+#include "cli/rolling/ring_maintenance.h"
 #include "cli/sizes.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
@@ -27,8 +28,8 @@ struct TableWork {
   AdminOptions admin;
   std::string target;  // "", "ks" or "ks.table"
   TableVerb verb;
-  bool all = false, cancel = false;
-  std::string rate, budget;
+  bool all = false, cancel = false, on_ring = false;
+  std::string rate, budget, nodes;
 };
 
 // What runs on the node meanwhile, asked for twice a second and shown on the terminal's last line.
@@ -106,7 +107,9 @@ int set_bounds(const TableWork& work) {
 }
 
 int cancel(const TableWork& work) {
-  const auto answer = ask_admin(work.admin.address, "POST", "/api/v1/compaction", Json{{"cancel", true}}.dump());
+  const auto answer = work.on_ring
+                          ? cancel_ring_maintenance(work.admin.address, work.nodes)
+                          : ask_admin(work.admin.address, "POST", "/api/v1/compaction", Json{{"cancel", true}}.dump());
   return print_answer(answer, work.admin.json, [](const Json& json) {
     for (const Json& one : json.at("cancelled"))
       std::printf("cancelled %s\n", printable(one.get<std::string>()).c_str());
@@ -145,8 +148,52 @@ size_t report_incomplete(const Json& tables, bool prints) {
   return count;
 }
 
+int exit_code_of(const TableWork& work, size_t tables, size_t incomplete, size_t damaged) {
+  const std::string scrub = work.on_ring ? "ringlet scrub --ring" : "ringlet scrub";
+  if (incomplete > 0)
+    return fail_with({Errc::unavailable,
+                      "the repair of " + std::to_string(incomplete) + " of " + counted(tables, "table") +
+                          " is incomplete, because replicas are unreachable. The other replicas were synchronized. Run "
+                          "it again when all are up",
+                      {}});
+  if (damaged == 0 || !work.verb.fails_on_damage) return kDone;
+  return fail_with({Errc::corrupt,
+                    counted(damaged, "file") + (damaged == 1 ? " is" : " are") + " corrupt: run `" + scrub +
+                        "` to recover the readable data",
+                    {}});
+}
+
+// Each node's tables count separately.
+int run_on_ring(const TableWork& work) {
+  if (const Status named = whole_name(work.target); !named) return fail_with(named.error());
+  const auto [keyspace, table] = split_name(work.target);
+  const auto began = std::chrono::steady_clock::now();
+  size_t tables = 0, incomplete = 0, damaged = 0, finished = 0;
+  Json nodes = Json::array();
+  const Json request = {{"action", work.verb.path}, {"keyspace", keyspace}, {"table", table}, {"all", work.all}};
+  const Status rolled = maintain_ring(work.admin.address, work.nodes, request, nodes, [&](const Json& done) {
+    ++finished;
+    tables += done.size();
+    damaged += print_damage(done);
+    incomplete += report_incomplete(done, !work.admin.json);
+    std::fflush(stdout);
+  });
+  const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
+  if (work.admin.json) {
+    const Json result = {
+        {"nodes", nodes}, {"seconds", seconds}, {"error", rolled ? Json() : Json(rolled.error().detail)}};
+    std::printf("%s\n", result.dump(-1, ' ', false, Json::error_handler_t::replace).c_str());
+  } else if (rolled && incomplete == 0) {
+    std::printf("%s %s in %s\n", work.verb.done, counted(finished, "node").c_str(), time_span(seconds).c_str());
+  }
+  std::fflush(stdout);
+  return rolled ? exit_code_of(work, tables, incomplete, damaged) : fail_with(rolled.error());
+}
+
 int run(const TableWork& work) {
+  if (*work.verb.note != '\0' && isatty(STDERR_FILENO) == 1) std::fprintf(stderr, "%s\n", work.verb.note);
   if (work.cancel) return cancel(work);
+  if (work.on_ring) return run_on_ring(work);
   if (!work.rate.empty() || !work.budget.empty()) return set_bounds(work);
   const auto began = std::chrono::steady_clock::now();
   const auto names = names_of(work);
@@ -182,17 +229,7 @@ int run(const TableWork& work) {
   else if (incomplete == 0)
     std::printf("%s %s in %s\n", work.verb.done, counted(done.size(), "table").c_str(), time_span(seconds).c_str());
   std::fflush(stdout);
-  if (incomplete > 0)
-    return fail_with({Errc::unavailable,
-                      "the repair of " + std::to_string(incomplete) + " of " + counted(done.size(), "table") +
-                          " is incomplete, because replicas are unreachable. The other replicas were synchronized. Run "
-                          "it again when all are up",
-                      {}});
-  if (damaged == 0 || !work.verb.fails_on_damage) return kDone;
-  return fail_with({Errc::corrupt,
-                    counted(damaged, "file") + (damaged == 1 ? " is" : " are") +
-                        " corrupt: run `ringlet scrub` to recover the readable data",
-                    {}});
+  return exit_code_of(work, done.size(), incomplete, damaged);
 }
 
 }  // namespace
@@ -212,6 +249,20 @@ void add_table_work(CommandLine& line, TableVerb verb) {
                      ->type_name("TABLE");
   if (verb.takes_all)
     command->add_flag("--all", work->all, "also rewrite sstables that are already in the current format");
+  Argument* ring = nullptr;
+  if (verb.takes_ring) {
+    ring = command->add_flag("--ring", work->on_ring, "do this on every node of the ring, one at a time");
+    const Argument* nodes =
+        command
+            ->add_option("--nodes", &work->nodes,
+                         "with --ring, only these nodes: addresses or host IDs, separated by commas")
+            ->type_name("LIST")
+            ->needs(ring);
+    command->checks([nodes]() -> Status {  // an unset shell variable must not select every node
+      if (nodes->is_given() && !nodes->is_set()) return fail(Errc::config, "--nodes names no node");
+      return {};
+    });
+  }
   if (verb.takes_rate) {
     auto* rate = command->add_option(
         "--rate", &work->rate,
@@ -224,7 +275,7 @@ void add_table_work(CommandLine& line, TableVerb verb) {
                           "instead of compacting, cancel any running compact, repair, cleanup, scrub, verify or "
                           "upgradesstables; completed work is not undone");
     for (auto* option : {rate, budget, cancel}) option->excludes(target);
-    cancel->excludes(rate)->excludes(budget);
+    for (auto* option : {cancel, ring}) option->excludes(rate)->excludes(budget);
   }
   add_admin_options(*command, work->admin);
   command->runs([work] { return run(*work); });

@@ -16,6 +16,8 @@ struct TableVerb {
   bool takes_rate = false;       // --rate, which changes the bound and does nothing else
   bool fails_on_damage = false;  // exit code 1 where a file is damaged
   const char* path = verb;       // its last part in the admin API
+  bool takes_ring = true;        // --ring
+  const char* note = "";         // for a person at a terminal
 };
 void add_table_work(CommandLine& line, TableVerb verb);
 int work_on_tables(const AdminOptions& admin, const TableVerb& verb);  // on all of them; the exit code

@@ -53,27 +53,45 @@ std::string describe(const std::vector<Outage>& outages) {
                                         : text;
 }
 
-Result<std::vector<NodeIndex>> Rolling::selected_nodes() const {
-  const Ring& ring = *ring_.ring();
-  std::vector<NodeIndex> order =
-      restart_order(ring, ring_.contact(), initial_.nodes[ring_.contact().raw].run.has_value());
-  if (options_.nodes.empty()) return order;
+const char* name_of(RollingStep::State state) {
+  constexpr const char* kStateNames[] = {"pending", "skipped", "done", "failed"};
+  return kStateNames[static_cast<size_t>(state)];
+}
+
+Result<std::vector<RollingStep>> select_steps(const RingClient& client, const RingSurvey& survey,
+                                              const std::string& names) {
+  const Ring& ring = *client.ring();
+  const std::vector<NodeIndex> order =
+      restart_order(ring, client.contact(), survey.nodes[client.contact().raw].run.has_value());
   NodeSet selected;
-  for (const std::string& name : split_list(options_.nodes)) {
+  for (const std::string& name : split_list(names)) {
     bool found = false;
     for (const NodeIndex node : order)
       if (ring.node(node).address == name || to_string(ring.node(node).id) == name) found = selected[node.raw] = true;
     if (!found) return fail(Errc::invalid, "the ring has no node '" + name + "'. `ringlet ring` lists its nodes");
   }
-  std::erase_if(order, [&selected](NodeIndex node) { return !selected[node.raw]; });
-  return order;
+  std::vector<RollingStep> steps;
+  for (const NodeIndex node : order)
+    if (names.empty() || selected[node.raw]) steps.push_back({.node = node});
+  return steps;
+}
+
+// An address names a node only if no other node shares it.
+std::string remaining_nodes(const Ring& ring, const std::vector<RollingStep>& steps) {
+  std::string list;
+  for (const RollingStep& step : steps) {
+    if (step.state == RollingStep::State::done || step.state == RollingStep::State::skipped) continue;
+    const RingNode& node = ring.node(step.node);
+    const bool is_unique = std::ranges::count(ring.nodes(), node.address, &RingNode::address) == 1;
+    list += (list.empty() ? "" : ",") + (is_unique ? node.address : to_string(node.id));
+  }
+  return list;
 }
 
 Status Rolling::plan() {
   TRY(initial_, ring_.survey());
-  TRY(const auto order, selected_nodes());
-  for (const NodeIndex node : order) steps_.push_back({.node = node});
-  for (const NodeIndex node : order) TRY_STATUS(check_can_stop(node, *ring_.ring(), initial_.nodes));
+  TRY(steps_, select_steps(ring_, initial_, options_.nodes));
+  for (const RollingStep& step : steps_) TRY_STATUS(check_can_stop(step.node, *ring_.ring(), initial_.nodes));
   TRY(const auto keyspaces, ring_.keyspaces());
   for (RollingStep& step : steps_) {
     if (const Status planned = operation_.plan(step, initial_); !planned)
@@ -150,14 +168,18 @@ Status Rolling::run_step(RollingStep& step) {
 }
 
 Status Rolling::run() {
-  for (size_t i = 0; i < steps_.size(); ++i) {
-    RollingStep& step = steps_[i];
-    if (step.state == RollingStep::State::skipped) continue;
-    const std::string place =
-        "node " + address_of(step.node) + " (" + std::to_string(i + 1) + " of " + std::to_string(steps_.size()) + ")";
+  return run_steps(*ring_.ring(), steps_, [this](RollingStep& step) { return run_step(step); });
+}
+
+Status run_steps(const Ring& ring, std::vector<RollingStep>& steps, const std::function<Status(RollingStep&)>& run) {
+  for (size_t i = 0; i < steps.size(); ++i) {
+    RollingStep& step = steps[i];
+    if (step.state != RollingStep::State::pending) continue;
+    const std::string place = "node " + ring.node(step.node).address + " (" + std::to_string(i + 1) + " of " +
+                              std::to_string(steps.size()) + ")";
     report_progress(place + ":");
     const auto began = SteadyClock::now();
-    const Status done = run_step(step);
+    const Status done = run(step);
     step.state = done ? RollingStep::State::done : RollingStep::State::failed;
     if (!done) return fail(done.error().code, "stopped at " + place + ": " + done.error().detail);
     report_progress("  done after " + time_span(std::chrono::duration<double>(SteadyClock::now() - began).count()));

@@ -7,6 +7,7 @@
 //   - the first failure ends the operation; every wait has a timeout
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -52,7 +53,6 @@ class Rolling {
   const std::vector<RollingStep>& steps() const { return steps_; }
 
  private:
-  Result<std::vector<NodeIndex>> selected_nodes() const;
   Status check_outages(const RollingStep& step) const;
   Status run_step(RollingStep& step);
   Result<RingSurvey> check_ring(RollingStep& step) const;
@@ -66,6 +66,14 @@ class Rolling {
   RingSurvey initial_;
   std::vector<RollingStep> steps_;
 };
+
+// A pending step for each node that `names` selects (see RollingOptions::nodes), in the order of a restart.
+Result<std::vector<RollingStep>> select_steps(const RingClient& client, const RingSurvey& survey,
+                                              const std::string& names);
+// Runs the pending steps one after the other until one fails, and reports their progress.
+Status run_steps(const Ring& ring, std::vector<RollingStep>& steps, const std::function<Status(RollingStep&)>& run);
+std::string remaining_nodes(const Ring& ring, const std::vector<RollingStep>& steps);  // for --nodes
+const char* name_of(RollingStep::State state);
 
 std::string describe(const std::vector<Outage>& outages);  // the first few
 void report_progress(const std::string& line);             // on stderr

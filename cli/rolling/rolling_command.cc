@@ -20,7 +20,6 @@ using Json = nlohmann::ordered_json;
 using State = RollingStep::State;
 
 constexpr uint32_t kSecondsMax = 24 * 3600;
-constexpr const char* kStateNames[] = {"pending", "skipped", "done", "failed"};
 
 struct Wording {
   const char* action;  // restart
@@ -34,15 +33,9 @@ Json step_json(const Ring& ring, const RollingStep& step) {
   Json outages = Json::array();
   for (const Outage& outage : step.outages)
     outages.push_back({{"kind", name_of(outage.kind)}, {"keyspace", text_or_null(outage.keyspace)}});
-  return {{"address", node.address},
-          {"host_id", to_string(node.id)},
-          {"data_center", node.data_center},
-          {"rack", node.rack},
-          {"method", text_or_null(step.method)},
-          {"from", text_or_null(step.from)},
-          {"to", text_or_null(step.to)},
-          {"unavailable", std::move(outages)},
-          {"state", kStateNames[static_cast<size_t>(step.state)]}};
+  return {{"address", node.address},     {"host_id", to_string(node.id)},       {"data_center", node.data_center},
+          {"rack", node.rack},           {"method", text_or_null(step.method)}, {"from", text_or_null(step.from)},
+          {"to", text_or_null(step.to)}, {"unavailable", std::move(outages)},   {"state", name_of(step.state)}};
 }
 
 void print_plan(const Ring& ring, const std::vector<RollingStep>& steps) {
@@ -60,18 +53,6 @@ void print_plan(const Ring& ring, const std::vector<RollingStep>& steps) {
           "%s\n",
           printable("unavailable while " + ring.node(step.node).address + " is stopped: " + describe(outage)).c_str());
   std::fflush(stdout);
-}
-
-// An address names a node only if no other node shares it.
-std::string remaining_nodes(const Ring& ring, const std::vector<RollingStep>& steps) {
-  std::string list;
-  for (const RollingStep& step : steps) {
-    if (step.state == State::done || step.state == State::skipped) continue;
-    const RingNode& node = ring.node(step.node);
-    const bool is_unique = std::ranges::count(ring.nodes(), node.address, &RingNode::address) == 1;
-    list += (list.empty() ? "" : ",") + (is_unique ? node.address : to_string(node.id));
-  }
-  return list;
 }
 
 Status plan_and_run(Rolling& rolling, const Ring& ring, const Wording& words, bool prints, bool dry_run) {

@@ -50,6 +50,7 @@ struct ServeConfig {
   uint32_t ingest_tables_max = ingest::kCreatedTablesOfKeyspaceMax;
   Guardrails guardrails;
   bool telemetry = true;
+  bool for_tests = false, strict_cassandra = false;
   std::string log_format;  // of the node's log; empty: journal where systemd takes it, else text
   std::string log_level = "info";
   uint32_t slow_query_ms = 500;     // statements that take longer are in the log; 0: none is

@@ -14,7 +14,7 @@ namespace {
 
 using C = ServeConfig;
 constexpr const char *kReached = "Network and security", *kKept = "Storage", *kUsed = "Resources", *kTime = "Time",
-                     *kBounds = "Request limits", *kNamed = "Names", *kTold = "Logging";
+                     *kBounds = "Request limits", *kNamed = "Names", *kTold = "Logging", *kTests = "Test suites";
 
 constexpr Setting kSettings[] = {
     {kKept, "data", &C::data, "DIR", "directory for all of the node's data"},
@@ -145,6 +145,11 @@ constexpr Setting kSettings[] = {
     {kTold, "log-level", &C::log_level, "debug|info|warning|error", "lowest level to log"},
     {kTold, "slow-query-ms", &C::slow_query_ms, "MS",
      "log statements slower than this, without their bound values; 0 disables it"},
+    {kTests, "for-tests", &C::for_tests, "",
+     "stand in for Cassandra in a test suite: read CASSANDRA_DC, CASSANDRA_RACK and CASSANDRA_CLUSTER_NAME, and by "
+     "default keep no automatic snapshots and no telemetry; not for production"},
+    {kTests, "strict-cassandra", &C::strict_cassandra, "",
+     "on the CQL port, reject the statements that Ringlet accepts and Apache Cassandra 5.0 does not"},
 };
 
 std::string shown_value(const std::string& text) { return text; }

@@ -215,6 +215,7 @@ Status Server::bind_ports() {
   TRY(cql_, CqlServer::open(*node_, machine_.loops(), config_.listen, config_.cql_port, tls_.get()));
   const auto holder = [this](const LoginRequest& login) { return ticket_.holder(login); };
   cql_->accept_ticket(holder);
+  if (config_.strict_cassandra) cql_->reject_extensions();
   admin_->accept_ticket(holder);
   uploads_ = std::make_unique<Uploads>(*node_, ticket_, config_.data,
                                        OwnPorts{config_.listen, http_->host(), cql_->port(), http_->port()});

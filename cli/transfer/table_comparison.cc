@@ -28,7 +28,8 @@ struct Question {
   Table key;  // its columns of the key, with types and order
   std::string columns, where;
   std::string partition_columns, where_partition, order;
-  std::string site;  // leads the partition key, and is not among the columns
+  std::vector<bool> is_timestamp;  // for each of the columns after the key
+  std::string site;                // leads the partition key, and is not among the columns
   size_t key_columns() const { return key.partition_key.size() + key.clustering.size(); }
   const Column& key_column(size_t i) const {
     const size_t of_partition = key.partition_key.size();
@@ -120,15 +121,28 @@ Result<Question> question_about(const Described& here, const ComparisonOptions& 
     }
     if (!options.columns.empty() && std::ranges::find(options.columns, column.name) == options.columns.end()) continue;
     further.push_back(quoted);
+    question.is_timestamp.push_back(false);
     // Each reading writes its tags again, so one that waits for its round would make all rows of its series differ.
     const bool is_tag = !options.site.empty() && role != ColumnRole::regular;
-    if (has_one_timestamp(*column.type) && !is_tag) further.push_back("writetime(" + quoted + ")");
+    if (!has_one_timestamp(*column.type) || is_tag || options.ignores_timestamps) continue;
+    further.push_back("writetime(" + quoted + ")");
+    question.is_timestamp.push_back(true);
   }
   for (const std::string& one : further) question.columns += ", " + one;
   return question;
 }
 
 using Row = std::vector<std::optional<Bytes>>;
+
+std::string shown_cell(const CqlColumn& column, const std::optional<Bytes>& value) {
+  constexpr size_t kShownBytesMax = 80;
+  if (!value) return "null";
+  std::string text = validate(*column.type, *value) ? to_literal(*column.type, *value) : "0x" + to_hex(*value);
+  if (text.size() <= kShownBytesMax) return text;
+  size_t end = kShownBytesMax;
+  while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xC0U) == 0x80U) --end;  // within a character of UTF-8
+  return text.substr(0, end) + "... (" + std::to_string(value->size()) + " bytes)";
+}
 
 // The table in one of the clusters.
 class Side {
@@ -250,7 +264,7 @@ class Comparer {
       if (is_here && is_there && here_.row() == there_.row())
         ++found_.rows;
       else
-        note(is_here ? here_.row() : there_.row(), is_here, is_there);
+        note(is_here ? here_.row() : Row{}, is_there ? there_.row() : Row{});
       if (is_here) TRY_STATUS(here_.next());
       if (is_there) TRY_STATUS(there_.next());
       if (found_.rows % kPageRows == 0) progress.update(0, 0, found_.rows);
@@ -271,24 +285,64 @@ class Comparer {
       TRY_STATUS(look_again());
     }
     for (const Row& key : differing_) {
-      TRY_STATUS(count(key));
-      if (found_.examples.size() < kExamplesMax) found_.examples.push_back(text_of(key));
+      TRY(const Row here, here_.find(key));
+      TRY(const Row there, there_.find(key));
+      count(here, there);
     }
+    // Rows with other values come first, so that those with other timestamps cannot crowd them out.
+    for (const auto* kind : {&of_values_, &of_timestamps_})
+      for (const auto& [key, difference] : *kind) {
+        if (found_.examples.size() == kExamplesMax) break;
+        found_.examples.push_back(key);
+        found_.differences.push_back(difference);
+      }
     return found_;
   }
 
  private:
   // Keys that can be asked for again; the others count as they are.
-  void note(const Row& row, bool is_here, bool is_there) {
-    Row key(row.begin(), row.begin() + static_cast<ptrdiff_t>(question_.key_columns()));
+  void note(const Row& here, const Row& there) {
+    Row key = key_of(here, there);
     const bool is_whole = std::ranges::all_of(key, [](const auto& value) { return value.has_value(); });
     if (is_whole && differing_.size() < kLookedAtAgainMax)
       differing_.push_back(std::move(key));
     else
-      count(is_here, is_there);
+      count(here, there);
   }
-  void count(bool is_here, bool is_there) {
-    ++(is_here && is_there ? found_.different : is_here ? found_.only_here : found_.only_there);
+  Row key_of(const Row& here, const Row& there) const {
+    const Row& row = here.empty() ? there : here;
+    return {row.begin(), row.begin() + static_cast<ptrdiff_t>(question_.key_columns())};
+  }
+
+  // An empty row is a missing one.
+  void count(const Row& here, const Row& there) {
+    if (here == there) {
+      found_.rows += here.empty() ? 0U : 1U;
+      return;
+    }
+    ++(there.empty() ? found_.only_here : here.empty() ? found_.only_there : found_.different);
+    std::string difference = there.empty()  ? "only here"
+                             : here.empty() ? "only there"
+                                            : differences(here, there, false);
+    const bool is_of_timestamps = difference.empty();
+    if (is_of_timestamps) {
+      ++found_.only_timestamps;
+      difference = differences(here, there, true);
+    }
+    auto& examples = is_of_timestamps ? of_timestamps_ : of_values_;
+    if (examples.size() < kExamplesMax) examples.emplace_back(text_of(key_of(here, there)), std::move(difference));
+  }
+
+  std::string differences(const Row& here, const Row& there, bool of_timestamps) const {
+    std::string text;
+    for (size_t i = 0; i < std::min({here.size(), there.size(), here_.columns().size(), there_.columns().size()});
+         ++i) {
+      const bool is_timestamp = i >= question_.key_columns() && question_.is_timestamp[i - question_.key_columns()];
+      if (here[i] == there[i] || is_timestamp != of_timestamps) continue;
+      text += (text.empty() ? "" : "; ") + here_.columns()[i].name + " is " + shown_cell(here_.columns()[i], here[i]) +
+              " here and " + shown_cell(there_.columns()[i], there[i]) + " there";
+    }
+    return text;
   }
 
   Status look_again() {
@@ -304,16 +358,10 @@ class Comparer {
     differing_ = std::move(still);
     return {};
   }
-  Status count(const Row& key) {
-    TRY(const Row here, here_.find(key));
-    TRY(const Row there, there_.find(key));
-    count(!here.empty(), !there.empty());
-    return {};
-  }
 
   std::string text_of(const Row& key) const {
     std::string text;
-    for (size_t i = 0; i < key.size(); ++i)
+    for (size_t i = 0; i < key.size() && key[i]; ++i)
       text += (i == 0 ? "" : " AND ") + quote_if_needed(question_.key_column(i).name) + " = " +
               to_literal(*question_.key_column(i).type, *key[i]);
     return text;
@@ -321,7 +369,8 @@ class Comparer {
 
   const Question& question_;
   Side &here_, &there_;
-  std::vector<Row> differing_;  // by their keys
+  std::vector<Row> differing_;                                                  // by their keys
+  std::vector<std::pair<std::string, std::string>> of_values_, of_timestamps_;  // examples: a key, and what differs
   Comparison found_;
 };
 

@@ -1,4 +1,6 @@
-// The man page, from the same facts as --help.
+// The man page, from the same facts as --help. A flag is described once, however many commands have it.
+#include <map>
+
 #include "cli/words/usage.h"
 
 namespace ringlet::cli {
@@ -31,15 +33,48 @@ void append_argument(const ArgumentUsage& argument, std::string& out) {
 }
 
 void append_action(const VerbUsage& action, std::string& out) {
-  out += ".TP\n\\fB" + escaped(synopsis(action)) + "\\fR\n" + escaped(action.help) + "\n";
+  out += ".TP\n\\fB" + escaped(synopsis(action)) + "\\fR\n" + escaped(action.help);
   std::vector<std::string> flags;
-  for (const ArgumentUsage& argument : action.arguments) {
-    if (argument.positional)
-      out += ".br\n" + escaped(argument.value + ": " + argument.help) + "\n";
-    else if (argument.group != kCommonFlags)
-      flags.push_back(argument.names.back());
+  for (const ArgumentUsage& argument : action.arguments)
+    if (!argument.positional && argument.group != kCommonFlags) flags.push_back(argument.names.back());
+  out += flags.empty() ? "\n" : " (" + escaped(join_list(flags, ", ")) + ")\n";
+}
+
+using DescribedFlags = std::map<std::string, std::string>;  // from a flag's entry to the place that has it
+
+std::string entry_of(const ArgumentUsage& argument) {
+  std::string entry;
+  append_argument(argument, entry);
+  return entry;
+}
+
+DescribedFlags append_common_flags(const Usage& usage, std::string& out) {
+  constexpr size_t kCommandsOfCommonFlagMin = 6;
+  std::map<std::string, size_t> counts;
+  DescribedFlags described;
+  out += ".SH COMMON FLAGS\nEach command below names those that it takes.\n";
+  for (const VerbUsage& verb : usage.verbs)
+    for (const ArgumentUsage& argument : verb.arguments) {
+      const std::string entry = entry_of(argument);
+      if (argument.positional || ++counts[entry] != kCommandsOfCommonFlagMin) continue;
+      described[entry] = "Common flags";
+      out += entry;
+    }
+  return described;
+}
+
+void append_arguments(const VerbUsage& verb, DescribedFlags& described, std::string& out) {
+  std::map<std::string, std::vector<std::string>> elsewhere;
+  for (const ArgumentUsage& argument : verb.arguments) {
+    if (argument.positional) {
+      if (verb.actions.empty()) append_argument(argument, out);
+    } else if (const auto [at, is_new] = described.emplace(entry_of(argument), "As for ringlet " + verb.name); is_new) {
+      out += at->first;
+    } else {
+      elsewhere[at->second].push_back(argument.names.back());
+    }
   }
-  if (!flags.empty()) out += ".br\nIts own flags: " + escaped(join_list(flags, ", ")) + "\n";
+  for (const auto& [place, flags] : elsewhere) out += ".PP\n" + escaped(place + ": " + join_list(flags, ", ")) + "\n";
 }
 
 void append_examples(const std::vector<Example>& examples, std::string& out) {
@@ -66,14 +101,13 @@ std::string man_page(const Usage& usage) {
       "a store for sensor readings on small machines, and a Cassandra\\-compatible database\n.SH SYNOPSIS\n" +
       "\\fBringlet\\fR \\fICOMMAND\\fR [\\fIARGUMENTS\\fR]\n.SH DESCRIPTION\n" + escaped(usage.help) + "\n";
   append_examples(usage.examples, out);
-  out += ".SH COMMANDS\n";
+  DescribedFlags described = append_common_flags(usage, out);
+  out += ".SH COMMANDS\n\\fBringlet help\\fR \\fICOMMAND\\fR [\\fIACTION\\fR] also shows examples.\n";
   for (const VerbUsage& verb : usage.verbs) {
     const std::string heading = verb.actions.empty() ? synopsis(verb) : "ringlet " + verb.name + " ACTION";
     out += ".SS " + escaped(heading) + "\n" + escaped(verb.help) + "\n";
     for (const VerbUsage& action : verb.actions) append_action(action, out);
-    for (const ArgumentUsage& argument : verb.arguments)
-      if (verb.actions.empty() || !argument.positional) append_argument(argument, out);
-    append_examples(verb.examples, out);
+    append_arguments(verb, described, out);
   }
   return out + kEnd;
 }

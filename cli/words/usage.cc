@@ -142,13 +142,12 @@ std::string short_help(const VerbUsage& verb, size_t width) {
 }
 
 std::string short_help(const Usage& usage, size_t width) {
-  std::string out = wrapped(usage.help, width, 0, 0) + "\n\nUsage: ringlet COMMAND [ACTION] [ARGUMENTS] [FLAGS]\n\n";
+  std::string out =
+      wrapped(usage.help, width, 0, 0) + "\nUsage: ringlet COMMAND [list|add|set|remove|...] [ARGUMENTS] [FLAGS]\n\n";
   size_t names_width = 0;
   for (const Example& verb : usage.everyday) names_width = std::max(names_width, verb.command.size());
   for (const Example& verb : usage.everyday) append_entry(verb.command, verb.meaning, names_width, width, out);
-  return out +
-         "\nThe usual actions are list, add, set and remove: try `ringlet help alert add`.\n"
-         "Run `ringlet help --all` to see every command.\n";
+  return out + "\nTry `ringlet help alert add`. Run `ringlet help --all` to see every command.\n";
 }
 
 std::string help_text(const Usage& usage, size_t width) {

@@ -22,6 +22,7 @@
 #include "core/query/origin_warning.h"
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
+#include "core/query/strict/strict_check.h"
 #include "core/replication/replicas.h"
 #include "core/replication/stamp_gossip.h"
 #include "core/series/description.h"
@@ -115,6 +116,7 @@ Task<Result<QueryResult>> Processor::prepare(std::string_view text, std::optiona
     context.trace->parameter("query", cql::hide_secrets(text));
   context.note("Parsing and preparing the statement");
   CO_TRY(const auto statement, plan_for(client.identity, text, keyspace));
+  if (client.is_strict) CO_TRY_STATUS(check_strict(*statement, *schema(), nullptr));
   context.note("Caching the prepared statement");
   // Another client may have prepared the same text before the table changed, and still go by the metadata of then.
   Bytes first_result_id;
@@ -214,6 +216,10 @@ Task<Result<QueryResult>> Processor::run(const PreparedStatement& statement, con
   }
   StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, context.memory);
   const cql::Evaluation evaluation{values, functions};
+  if (client.is_strict) [[unlikely]] {
+    const StrictExecution execution{evaluation, options};
+    CO_TRY_STATUS(check_strict(statement, *schema(), &execution));
+  }
   if (std::holds_alternative<cql::SelectPlan>(statement.plan))
     co_return co_await select(statement, options, evaluation, client.identity, context);
   if (const auto* other = std::get_if<cql::Statement>(&statement.plan)) {

@@ -42,6 +42,7 @@ struct ClientState {
   uint16_t port = 0;
   uint8_t protocol_version = 4;
   ClientClock clock{};
+  bool is_strict = false;  // statements that Cassandra rejects are rejected (core/query/strict/strict_check.h)
 };
 
 class BlockGatherer;

@@ -55,7 +55,8 @@ bool is_read_limit(const Error& error) {
 QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOptions& options, ClientState& client,
                                                    DirectWaiter& waiter, RowsResult& rows) {
   const PlanCache::Entry* entry = plans_.look(id);
-  if (entry == nullptr || client.identity.site) return Direct::declined;  // a site's keys are checked on the slow path
+  // A site's keys, and a strict client's statements, are checked on the slow path.
+  if (entry == nullptr || client.identity.site || client.is_strict) return Direct::declined;
   const PreparedStatement& statement = *entry->statement;
   if (statement.planned_at != schema()->version || !statement.warnings.empty() || !options.names.empty() ||
       options.values.size() != statement.binds.size() || !authorize(statement, client))

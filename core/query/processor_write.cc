@@ -13,6 +13,7 @@
 #include "core/query/modify.h"
 #include "core/query/processor_impl.h"
 #include "core/query/retention_rules.h"
+#include "core/query/strict/strict_check.h"
 
 namespace ringlet {
 namespace {
@@ -153,6 +154,12 @@ Task<Result<QueryResult>> Processor::write(const WriteRequest& request, const Qu
       check.keep_deletions(mutations);
       return Status{};
     };
+  if (client.is_strict) [[unlikely]]
+    modify.on_built = [&known, next = std::move(modify.on_built)](const std::vector<Mutation>& mutations,
+                                                                  size_t bytes) -> Status {
+      TRY_STATUS(check_strict_mutations(mutations, *known));
+      return next ? next(mutations, bytes) : Status{};
+    };
   auto done = co_await run_modify(modify, services_.coordinator, timed);
   if (done && checks_deletions) [[unlikely]] {
     const Timestamp present = home().stamps.behind() ? home().stamps.newest() : context.clock.wall();
@@ -202,7 +209,8 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
     statements.push_back(std::move(planned));
   }
   if (plans.empty()) co_return counted.ended(Result<QueryResult>(QueryResult{}));
-  if (std::ranges::any_of(plans, &cql::ModifyPlan::conditional)) counted.is(StatementKind::conditional);
+  const bool is_conditional = std::ranges::any_of(plans, &cql::ModifyPlan::conditional);
+  if (is_conditional) counted.is(StatementKind::conditional);
   if (context.trace != nullptr) [[unlikely]] {
     trace_request(*context.trace, cql::hide_passwords(statements.front()->text), batch.options);
     context.trace->event("Prepared the " + std::to_string(plans.size()) + " statements of the batch");
@@ -216,6 +224,10 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
   evaluations.reserve(plans.size());  // parts point into it
   for (size_t i = 0; i < plans.size(); ++i)
     request.parts.push_back({plans[i], &evaluations.emplace_back(cql::Evaluation{values[i], functions})});
+  for (size_t i = 0; client.is_strict && i < plans.size(); ++i) {
+    const StrictExecution execution{evaluations[i], batch.options, is_conditional};
+    CO_TRY_STATUS(counted.passed(check_strict(*statements[i], *schema(), &execution)));
+  }
   home().requests.regular += plans.size();
   auto done = counted.ended(co_await write(request, batch.options, client, context));
   note_end(counted.begun(), *statements.front(), client, done, statements.size() - 1);

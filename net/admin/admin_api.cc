@@ -83,6 +83,7 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   routes_.begin_section("Maintenance");
   add_setup_requests(routes_, node);
   commands_.add_to(routes_);
+  commands_.add_background_routes(routes_);
   add_clock_requests(routes_, reporter_);
   routes_.begin_section("Snapshots and backups");
   snapshots_.add_to(routes_);
@@ -126,10 +127,12 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   relay_.routes().on_change(audit);
   add_restart_requests(relay_.routes(), node, health, process_);
   add_restart_lock(relay_.routes(), node);
+  if (!node.info().is_witness) commands_.add_background_routes(relay_.routes());
   add_firmware_requests(relay_.routes(), node.env());
 }
 
 Task<void> AdminApi::join() {
+  co_await commands_.join();
   co_await snapshots_.join();
   co_await reporter_.join();
 }

@@ -49,7 +49,7 @@ void FileCommands::add_to(Routes& routes) {
                    : "For a client that repairs one table per request: the `keyspace` that it will cover, or an empty "
                      "object for all. The node finishes those tables if it restarts.")
         .example(R"({"keyspace": "plant", "table": "readings"})");
-    routes.add(std::move(spec), [this, work](const Call& call) { return carry_out(call, work); });
+    routes.add(std::move(spec), [this, work](const Call& call) { return carry_out(call.body, work); });
   };
   constexpr const char* kTablesDone = "`done`, with `keyspace` and `table` for each table, and `seconds`.";
   constexpr const char* kFilesDone =
@@ -181,8 +181,8 @@ std::string FileCommands::in_the_way_of(const std::vector<TableRef>& tables) con
   return {};
 }
 
-Task<Response> FileCommands::carry_out(const Call& call, Work work) {
-  auto tables = tables_of(call.body);
+Task<Response> FileCommands::carry_out(const Json& body, Work work) {
+  auto tables = tables_of(body);
   if (!tables) co_return refuse(tables.error());
   if (work == Work::timestamps && !node_.time().is_trusted())
     co_return refuse(409, "the clock is not trusted; if it is correct, run `ringlet clock trust` first");
@@ -191,15 +191,15 @@ Task<Response> FileCommands::carry_out(const Call& call, Work work) {
     if (const Status settled = co_await node_.clock_mark().forget_future(); !settled) co_return refuse(settled.error());
   if (const std::string other = in_the_way_of(work == Work::flush ? std::vector<TableRef>{} : *tables); !other.empty())
     co_return refuse(409, other + " already running; retry later, or cancel with `ringlet compact --cancel`");
-  if (work == Work::upgrade && is_set(call.body, "all")) work = Work::upgrade_all;
+  if (work == Work::upgrade && is_set(body, "all")) work = Work::upgrade_all;
   const auto mine = working_.insert(working_.end(), Progress{work, *std::move(tables)});
   if (work == Work::repair && node_.repairs() != nullptr) {
     // A client that asks table by table names all of them in its first request: the node finishes them after a kill.
-    const auto further = call.body.contains("goes_on_with") ? tables_of(call.body["goes_on_with"]) : mine->tables;
+    const auto further = body.contains("goes_on_with") ? tables_of(body["goes_on_with"]) : mine->tables;
     co_await node_.repairs()->expect(further.value_or(mine->tables));
   }
   Response response = co_await work_on(*mine);
-  if (work == Work::repair && mine->done == mine->tables.size() && is_set(call.body, "allow_incomplete"))
+  if (work == Work::repair && mine->done == mine->tables.size() && is_set(body, "allow_incomplete"))
     response.status = 200;
   working_.erase(mine);
   co_return response;

@@ -53,14 +53,14 @@ void Relay::add_to(Routes& routes) {
   routes.add(
       RouteSpec(
           "GET", kRelayPrefix, Need::login,
-          "`/api/v1/nodes/HOST_ID/restart` and `/api/v1/nodes/HOST_ID/firmware` relay the request to another node of "
+          "`/api/v1/nodes/HOST_ID/restart`, `/firmware` and `/maintenance` relay the request to another node of "
           "the ring over the peer connection. `/api/v1/nodes/HOST_ID/disk` returns its `disk_total` and `disk_used`.")
           .responds(field::any.map().or_null())
           .returns("That node's response. 404 if the ring has no such node or it runs release 0.1.0; 503 if it does "
                    "not respond."),
       relay);
   routes.add(RouteSpec("POST", kRelayPrefix, Need::administrator,
-                       "Relays a POST to the restart route or a firmware route in the same way.")
+                       "Relays a POST to the restart, maintenance or firmware routes in the same way.")
                  .raw_body("application/json")
                  .returns("As for GET."),
              relay);

@@ -1,4 +1,4 @@
-// Relay: the restart and firmware routes of every node, reached through any node, because admin ports are usually on loopback.
+// Relay: the restart, maintenance and firmware routes of every node, reached through any node, because admin ports are usually on loopback.
 //
 // Always holds
 //   - the node that receives the HTTP request authenticates the caller; its peer trusts it as a member of the ring

@@ -345,7 +345,8 @@ void add_uplink_requests(Routes& routes, Node& node) {
               "applies. Otherwise creates an uplink and checks its target.")
           .returns(
               "The same as GET. After a check, `checks` has each table's `result` (`ok`, `created`, `missing`, "
-              "`different`, `denied` or `unreachable`), `detail`, `notes`, `added_columns` and `has_rows`. A request "
+              "`different`, `denied` or `unreachable`, which includes a rejected login), `detail`, `notes`, "
+              "`added_columns` and `has_rows`. A request "
               "to "
               "create an uplink adds `existed` and `settings_differ`. A change that leaves out tables adds "
               "`omitted_tables`, and `omitted_rows`: their waiting rows, which now count as lost. `notes` says if the "

@@ -3,6 +3,8 @@
 
 #include <lz4.h>
 
+#include "core/compression/snappy.h"
+
 namespace ringlet::wire {
 namespace {
 
@@ -43,6 +45,24 @@ Status decompress_body(BytesView body, size_t bytes_max, Bytes& out) {
     return fail(Errc::protocol, "LZ4: uncompressed length " + std::to_string(declared) +
                                     " exceeds maximum allowed length " + std::to_string(bytes_max));
   return decompress_block(body.substr(kLengthBytes), declared, out);
+}
+
+Status decompress_snappy_body(BytesView body, size_t bytes_max, Bytes& out) {
+  if (unpack_snappy(body, bytes_max, out)) return {};
+  return fail(Errc::protocol,
+              "Snappy: the block is corrupt, or its uncompressed length exceeds maximum allowed length " +
+                  std::to_string(bytes_max));
+}
+
+size_t declared_length(Compression compression, BytesView body) {
+  if (compression == Compression::lz4) return load_big<uint32_t>(body.data());
+  size_t length = 0;
+  for (size_t i = 0; i < kDeclaredLengthBytes; ++i) {
+    const auto byte = static_cast<uint8_t>(body[i]);
+    length |= size_t{byte & 0x7Fu} << (7 * i);
+    if (byte < 0x80) return length;
+  }
+  return SIZE_MAX;
 }
 
 bool compress_body(Bytes& out, size_t body_at, Bytes& scratch) {

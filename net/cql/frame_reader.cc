@@ -158,10 +158,11 @@ FrameReader::Next FrameReader::next_bare() {
   }
   incomplete_stream_ = header.stream;
   const size_t whole_bytes = kEnvelopeHeaderBytes + header.body_bytes;
-  if ((header.flags & flag::kCompression) != 0 && compression_ != Compression::none && header.body_bytes >= 4) {
+  if ((header.flags & flag::kCompression) != 0 && compression_ != Compression::none &&
+      header.body_bytes >= kDeclaredLengthBytes) {
     // A request is announced once, before its body is read: here with the larger of its sizes.
-    if (bytes.size() < kEnvelopeHeaderBytes + 4) return Next::more_bytes;
-    const size_t unpacked_bytes = load_big<uint32_t>(bytes.data() + kEnvelopeHeaderBytes);
+    if (bytes.size() < kEnvelopeHeaderBytes + kDeclaredLengthBytes) return Next::more_bytes;
+    const size_t unpacked_bytes = declared_length(compression_, bytes.substr(kEnvelopeHeaderBytes));
     if (unpacked_bytes <= body_bytes_max() && announce(std::max(unpacked_bytes, whole_bytes)) == Next::large)
       return Next::large;
     incomplete_bytes_ = 0;
@@ -179,7 +180,8 @@ FrameReader::Next FrameReader::deliver(const EnvelopeHeader& header, BytesView b
   if ((header.flags & flag::kCompression) && header.version() != Version::v5) {  // v5 compresses segments, not bodies
     if (compression_ == Compression::none)
       return refuse({Errc::protocol, "Compressed body, but STARTUP agreed on no compression", {}}, header);
-    if (auto plain = decompress_body(body, body_bytes_max(), unpacked_); !plain) return refuse(plain.error(), header);
+    const auto decompress = compression_ == Compression::snappy ? decompress_snappy_body : decompress_body;
+    if (auto plain = decompress(body, body_bytes_max(), unpacked_); !plain) return refuse(plain.error(), header);
     body = unpacked_;
   }
   frame_ = {header, body};

@@ -70,7 +70,7 @@ inline constexpr uint8_t kCustomPayload = 0x04;  // v4 and later
 inline constexpr uint8_t kWarning = 0x08;        // v4 and later, answers only
 }  // namespace flag
 
-enum class Compression : uint8_t { none, lz4 };
+enum class Compression : uint8_t { none, lz4, snappy };
 
 enum class ErrorCode : int32_t {
   server_error = 0x0000,

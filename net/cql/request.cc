@@ -217,8 +217,8 @@ Result<Compression> choose_compression(Version version, const StartupRequest& re
   if (!wanted) return Compression::none;
   const std::string name = lower_case(*wanted);
   if (name == "lz4") return Compression::lz4;
-  if (name == "snappy" && version == Version::v5)
-    return fail(Errc::protocol, "Snappy compression is not supported in protocol V5");
+  if (name == "snappy" && version != Version::v5) return Compression::snappy;
+  if (name == "snappy") return fail(Errc::protocol, "Snappy compression is not supported in protocol V5");
   return fail(Errc::protocol, "Unknown compression algorithm: " + name);
 }
 

@@ -40,7 +40,7 @@ void write_supported(BytesView cql_version, ShardId shard, uint16_t shard_count,
                      bool offers_progress) {
   out.big(static_cast<uint16_t>((shard_count > 1 ? 8 : 3) + (offers_calls ? 1 : 0)));
   write_multimap_entry("CQL_VERSION", {cql_version}, out);
-  write_multimap_entry("COMPRESSION", {"lz4"}, out);
+  write_multimap_entry("COMPRESSION", {"lz4", "snappy"}, out);
   write_multimap_entry("PROTOCOL_VERSIONS", {"3/v3", "4/v4", "5/v5"}, out);
   if (offers_calls && offers_progress) write_multimap_entry(kCallsOption, {"1", "2"}, out);
   if (offers_calls && !offers_progress) write_multimap_entry(kCallsOption, {"1"}, out);

@@ -109,6 +109,10 @@ void CqlServer::accept_ticket(const std::function<std::optional<Identity>(const 
   for (const auto& part : parts_) part->host.ticket_holder = holder;
 }
 
+void CqlServer::reject_extensions() {
+  for (const auto& part : parts_) part->host.is_strict = true;
+}
+
 void CqlServer::run() { accepting_.spawn(accept_loop()); }
 
 Task<void> CqlServer::accept_loop() {

@@ -25,7 +25,8 @@ class CqlServer {
   uint16_t port() const { return listener_->port(); }
   // Before run(). `holder` says whom a login of the node's own child stands for, and is called on every shard.
   void accept_ticket(const std::function<std::optional<Identity>(const LoginRequest&)>& holder);
-  void run();  // begins to accept
+  void reject_extensions();  // before run(): ClientState::is_strict, for every connection
+  void run();                // begins to accept
   // Tells the drivers whose control connection is here that this node goes down; its peers tell the others.
   Task<void> announce_shutdown();
   // Answers what is in flight, closes every connection. At `patience` nobody waits for answers, or for clients to take them.

@@ -20,6 +20,7 @@ Session::Session(SessionHost& host, std::unique_ptr<Stream> stream)
   reader_.limit_requests((host_.large_memory != nullptr ? host_.large_memory->capacity() : host_.memory.bytes()) / 2);
   const std::string& peer = stream_->peer();
   client_.address = host_of(peer);
+  client_.is_strict = host_.is_strict;
   const size_t colon = peer.rfind(':');
   if (colon != std::string::npos)
     client_.port = static_cast<uint16_t>(std::strtoul(peer.c_str() + colon + 1, nullptr, 10));

@@ -115,6 +115,7 @@ struct SessionHost {
   const std::atomic<bool>* has_stepped_aside = nullptr;  // core/node/upkeep/disk_failover.h
   std::function<std::optional<Identity>(const LoginRequest&)> ticket_holder = {};
   Calls* calls = nullptr;  // null: none are served
+  bool is_strict = false;  // ClientState::is_strict
 };
 
 class Session {

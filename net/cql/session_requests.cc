@@ -41,7 +41,8 @@ void Session::take(const Frame& frame) {
   if (opcode == Opcode::options) {
     reader_.note_good_message();
     ByteWriter& out = writer_.begin(ResponseHead{frame.header.version(), Opcode::supported, frame.header.stream});
-    write_supported(kCqlVersion, host_.shard, host_.node.shards, out,
+    // Drivers that learn of shards add USING TIMEOUT to their own queries, which a strict node rejects.
+    write_supported(kCqlVersion, host_.shard, host_.is_strict ? uint16_t{1} : host_.node.shards, out,
                     host_.calls != nullptr && host_.calls->are_offered(),
                     host_.calls != nullptr && host_.calls->offers_progress());
     return writer_.end();

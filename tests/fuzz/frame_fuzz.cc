@@ -27,7 +27,9 @@ struct Mode {
 
 Mode mode_of(uint8_t byte) {
   return {.version = static_cast<Version>(3 + std::min(byte & 3, 2)),
-          .compression = (byte & 4) ? Compression::lz4 : Compression::none,
+          .compression = (byte & 4) == 0     ? Compression::none
+                         : (byte & 66) == 64 ? Compression::snappy
+                                             : Compression::lz4,  // not in v5
           .started = (byte & 24) != 0,
           .ready = (byte & 16) != 0,
           .wrap = (byte & 32) != 0};

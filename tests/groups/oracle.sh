@@ -16,5 +16,6 @@ mkdir -p "$dir"
 cassandra_port=$(free_port) port=$(free_port) http_port=$(free_port)
 tests/compat/oracle/cassandra.sh start "$dir/cassandra" "$cassandra_port" "$(free_port)"
 toolchains/node.sh start "$dir/node" "$port" "$http_port"
+run_counted tests/compat/stand_in/run.sh --cassandra 127.0.0.1 "$cassandra_port"
 run_counted python3 -B tests/compat/oracle/compare.py "127.0.0.1:$cassandra_port" "127.0.0.1:$port" "$http_port" "$dir/found.cqltest"
 report

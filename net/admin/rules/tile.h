@@ -1,4 +1,4 @@
-// The declaration of a tile of the Overview. It has no flags, because the console pins tiles.
+// The declaration of a tile of the Overview. Its flags are in cli/commands/cmd_tile.cc.
 #pragma once
 
 #include <vector>

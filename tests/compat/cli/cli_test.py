@@ -17,7 +17,7 @@ import blocks_test  # noqa: E402, F401  their tests run with these
 import crash_test  # noqa: E402, F401
 import create_test  # noqa: E402, F401
 import defaults_test  # noqa: E402, F401
-import files_test  # noqa: E402, F401
+import everyday_test, files_test  # noqa: E401, E402, F401
 import grammar_test  # noqa: E402, F401
 import hints_test  # noqa: E402, F401
 import log_test  # noqa: E402, F401

@@ -168,7 +168,7 @@ def tarball_is_used():
 @test
 def image_is_used():
     """The container's image has the content that its hashes say, and its own command serves whoever has claimed it, with nothing else beside."""
-    with Folder() as folder, tarfile.open(only("*.oci.tar")) as tar:
+    with Folder() as folder, tarfile.open(only("ringlet-[0-9]*.oci.tar")) as tar:
         tar.extractall(folder / "image")
 
         def blob(of):

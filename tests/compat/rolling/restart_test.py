@@ -9,6 +9,7 @@ import struct
 from concurrent.futures import ThreadPoolExecutor
 from unittest import mock
 
+import maintenance_test  # noqa: F401
 import mixed_ring_test  # noqa: F401
 from answers import until
 from installed import InstalledRing, restart, steps

@@ -245,6 +245,19 @@ TEST_SUITE("net_cql frame_reader") {
     CHECK_EQ(bomb[0].stream, 6);
   }
 
+  TEST_CASE("Snappy bodies are read in v3 and v4, and announced with their uncompressed size") {
+    for (const Version version : {Version::v3, Version::v4}) {
+      FrameReader reader = started_reader(version, Compression::snappy);
+      const auto fed = [&](const Bytes& body) {
+        return feed_all(reader, request(version, Opcode::query, body, 1, flag::kCompression))[0];
+      };
+      CHECK_EQ(fed(hex("0a 04") + "ab" + hex("11 02")).body, "ababababab");  // a literal and a copy
+      CHECK(fed(hex("ffffffff07 00")).bad);
+    }
+    CHECK_EQ(declared_length(Compression::snappy, hex("80 80 40 00")), 1u << 20);
+    CHECK_EQ(declared_length(Compression::snappy, hex("80 80 80 80")), SIZE_MAX);
+  }
+
   TEST_CASE("v5 has no compressed bodies: the flag means nothing, bare or in a segment") {
     const Bytes bytes = request(Version::v5, Opcode::options, "as it is", 1, flag::kCompression);
     FrameReader bare;
