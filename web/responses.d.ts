@@ -896,6 +896,14 @@ export interface PostCompaction {
   cancel?: boolean;
 }
 
+export interface PostMaintenance {
+  action: string;
+  id?: string;
+  keyspace?: string;
+  table?: string;
+  all?: boolean;
+}
+
 export interface PostClock {
   trusted: boolean;
 }
@@ -1232,6 +1240,7 @@ export interface Bodies {
   "/api/v1/timestamps": PostTimestamps;
   "/api/v1/repair": PostRepair;
   "/api/v1/compaction": PostCompaction;
+  "/api/v1/maintenance": PostMaintenance;
   "/api/v1/clock": PostClock;
   "/api/v1/snapshots": PostSnapshots | DeleteSnapshots;
   "/api/v1/backups": PostBackups | DeleteBackups;

@@ -77,7 +77,7 @@ int add(const RollupWork& work) {
   Json body = table_of(work);
   body.update(work.flags.body().value_or(Json::object()));  // check() has seen it
   Json added = Json::object();
-  for (const char* name : {"keyspace", "table", "into", "every_seconds"})
+  for (const char* name : {"keyspace", "table", "every_seconds"})
     if (body.contains(name) && body[name] != "") added[name] = body[name];
   return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/rollups", body.dump()), work.admin.json,
                       [&added](const Json& json) { print_rollups(only_entries(json, "rollups", added)); });

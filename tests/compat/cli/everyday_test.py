@@ -79,7 +79,7 @@ def add_prints_its_own() -> None:
         create_table(node, "k")
         url, ports = f"http://127.0.0.1:{node.http_port}", {"older": free_port(), "newer": free_port()}
         for line in ("mqtt add NAME/{id} --table k.NAME", "mqtt source add NAME --url mqtt://127.0.0.1:PORT",
-                     f"alert destination add NAME --url {url}/hook", "alert add NAME --table k.t --column v --above 1", "rollup add k.t --every 1h --into NAME_1h",
+                     f"alert destination add NAME --url {url}/hook", "alert add NAME --table k.t --column v --above 1", "rollup add k.NAME --every 1h",
                      f"uplink add NAME --table k.t --format line-protocol --to {url}/NAME", f"backup schedule add --to {folder}/NAME --every 1d",
                      "tile add NAME --table k.t --column v --series id=a"):
             first, second = (admin(node, line.replace("NAME", name).replace("PORT", str(port))) for name, port in ports.items())

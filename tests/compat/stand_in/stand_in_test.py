@@ -109,7 +109,7 @@ def strict_beyond_defaults() -> None:
         done(node.cql(f"CREATE KEYSPACE k WITH replication = {SIMPLE}; CREATE TABLE k.t (k int PRIMARY KEY, a text, b text) WITH cdc = true;"
                       f"CREATE CUSTOM INDEX ON k.t (a) {sasi}; CREATE CUSTOM INDEX ON k.t (b) {sasi} WITH OPTIONS = {{'mode': 'CONTAINS'}};"
                       "SELECT * FROM k.t WHERE a LIKE 'x%'; SELECT * FROM k.t WHERE b LIKE '%x'"))
-        for statement in ("SELECT * FROM k.t WHERE a LIKE '%x'", "SELECT * FROM k.t_scylla_cdc_log", "GRANT SELECT ON k.t_scylla_cdc_log TO app"):
+        for statement in ("SELECT * FROM k.t WHERE a LIKE '%x'", "SELECT * FROM k.t_cdc_log", "GRANT SELECT ON k.t_cdc_log TO app"):
             refused(node.cql(statement), "--strict-cassandra")
         with wire.Client(node.port, ready=False) as client:
             assert b"SCYLLA_SHARD" not in client.ask(wire.OPTIONS).body
