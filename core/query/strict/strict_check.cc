@@ -163,7 +163,8 @@ class ClauseCheck {
     if (execution_ == nullptr) return false;
     const BytesView list =
         execution_->evaluation.values[std::get<cql::BindMarker>(one->operand.terms[0].node).index].bytes;
-    return list.size() >= sizeof(int32_t) && load_big<int32_t>(list.data()) != 1;
+    constexpr BytesView kCountOfOne("\0\0\0\1", sizeof(int32_t));
+    return !list.empty() && !list.starts_with(kCountOfOne);
   }
 
   Status check_target(const cql::ColumnTarget& target) const {
