@@ -96,10 +96,15 @@ TEST_CASE("sim: a restarted node with a cold cache delays few reads, warms up, a
       const std::string values = to_string(k) + ", " + to_string(k) + ", '" + std::string(4200, 'x') + "'";
       co_await scene.run(0, "INSERT INTO k.wide (k, v, pad) VALUES (" + values + ")", Consistency::all);
     }
-    for (const auto& [machine, level] : {std::pair(size_t{0}, Consistency::one), {size_t{2}, Consistency::quorum}}) {
-      co_await scene.cluster.shut_down(0);
-      co_await scene.cluster.wake(0, 0);
-      SimDisk& disk = scene.cluster.world(0).disk;
+    // The node that restarts is the one that the third node asks for a quorum.
+    const uint64_t before = scene.cluster.world(0).net.totals().messages;
+    (void)co_await slow_reads(scene, 2, kRows, Consistency::quorum);
+    const size_t cold = scene.cluster.world(0).net.totals().messages - before > kRows ? 0 : 1;
+    for (const auto& [machine, level] : {std::pair(cold, Consistency::one), {size_t{2}, Consistency::quorum}}) {
+      co_await scene.cluster.shut_down(cold);
+      co_await scene.cluster.wake(cold, 0);
+      SimDisk& disk = scene.cluster.world(cold).disk;
+      const SimNet::Totals& traffic = scene.cluster.world(cold).net.totals();
       disk.set_cached_percent(0);
       disk.set_read_time(millis(4));
       co_await scene.pass(seconds(5));
@@ -108,11 +113,10 @@ TEST_CASE("sim: a restarted node with a cold cache delays few reads, warms up, a
       co_await scene.pass(seconds(5));
       (void)co_await slow_reads(scene, machine, kRows, level);
       co_await scene.pass(seconds(5));
-      const uint64_t disk_reads = disk.operations(DiskOp::read),
-                     messages = scene.cluster.world(0).net.totals().messages;
-      CHECK_EQ(co_await slow_reads(scene, 0, kRows, Consistency::one), 0);
+      const uint64_t disk_reads = disk.operations(DiskOp::read), messages = traffic.messages;
+      CHECK_EQ(co_await slow_reads(scene, cold, kRows, Consistency::one), 0);
       CHECK_LT(disk.operations(DiskOp::read) - disk_reads, 20);
-      CHECK_LT(scene.cluster.world(0).net.totals().messages - messages, kRows / 4);
+      CHECK_LT(traffic.messages - messages, kRows / 4);
     }
   });
 }
