@@ -547,6 +547,10 @@ export interface Site {
   findings: SiteFinding[];
   setup_revision?: number | null;
   setup_error?: string;
+  setup_on_trial?: boolean;
+  setup_differences?: string;
+  setup_key?: string;
+  has_offline_key?: boolean;
   allows_diagnosis?: boolean;
   disk_free_bytes: number;
   disk_total_bytes: number;
@@ -569,6 +573,7 @@ export interface Progress {
   state: string;
   percent: number;
   detail: string;
+  on_trial?: boolean;
 }
 
 export interface Rollout {
@@ -579,6 +584,8 @@ export interface Rollout {
   listed: string[];
   max_failed: number;
   silent_s: number;
+  trial_s?: number | null;
+  on_trial?: number;
   stopped: string;
   counts: Record<string, number>;
   sites: Progress[];
@@ -836,6 +843,7 @@ export interface PostOverviewDisplay {
 export interface PostSetup {
   file: string;
   secrets?: Record<string, string>;
+  site?: string;
   dry_run?: boolean;
   prune?: boolean;
 }
@@ -1186,6 +1194,7 @@ export interface PostRollouts {
   sites?: string[];
   max_failed?: number;
   silent_s?: number;
+  trial_s?: number;
 }
 
 export interface PostHubUpdates {

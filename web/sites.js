@@ -45,10 +45,11 @@ const figuresOf = (/** @type {Site} */ site) =>
   figures.map(([, of], i) => say(i === 0 || site.last_contact_ms ? of(site) : ""));
 
 /** @param {Site} site */
-const remarksOf = ({ state, findings, lacks_ca, setup_error, invitation_expires_ms: expires }) => [
+const remarksOf = ({ state, findings, lacks_ca, setup_error, setup_differences, invitation_expires_ms: expires }) => [
   ...(state === "cloned" ? ["Two machines use this site's login."] : []),
   ...findings.map(({ title }) => title),
   ...(setup_error ? [`It has not applied a setup: ${setup_error}`] : []),
+  ...(setup_differences ? [`It differs from its setup: ${setup_differences}.`] : []),
   ...(lacks_ca ? ["It lacks the hub's new CA."] : []),
   ...(expires && expires > Date.now() ? [`Its invitation is valid until ${when(expires)}.`] : []),
 ];
@@ -136,7 +137,8 @@ function showSite(site) {
     { class: "facts site" },
     fact("Keyspaces", say(site.keyspaces.join(", "))),
     figuresOf(site).map((value, i) => fact(figures[i][0], value)),
-    fact("Setup revision", say(String(site.setup_revision || ""))),
+    fact("Setup revision", say(`${site.setup_revision || ""}${site.setup_on_trial ? ", on trial" : ""}`)),
+    fact("Signing key", say(`${site.setup_key ?? ""}${site.has_offline_key ? ", with an offline key" : ""}`)),
     site.findings.map(({ cause }) => fact("Cause", say(cause ?? ""))),
   );
   dialog(
@@ -226,8 +228,25 @@ function siteList() {
   return { element, set: (/** @type {Site[]} */ sites) => ((all = sites), show()), keyspaces: () => all[0]?.keyspaces };
 }
 
-const progressOf = (/** @type {Progress} */ { state, percent, detail }) =>
-  `${state}${state === "downloading" ? `, ${percent} %` : ""}${detail ? ` (${detail})` : ""}`;
+const progressOf = (/** @type {Progress} */ { state, percent, detail, on_trial }) =>
+  `${on_trial ? "on trial" : state}${state === "downloading" ? `, ${percent} %` : ""}${detail ? ` (${detail})` : ""}`;
+
+/** @param {number | null} [seconds] the present length, without which sites have the default */
+function trialField(seconds) {
+  /** @type {Map<number | string, string>} */
+  const lengths = new Map([
+    [0, "No trial"],
+    [60, "1 minute"],
+    [300, "5 minutes"],
+    [900, "15 minutes"],
+    [3600, "1 hour"],
+    [86400, "1 day"],
+  ]);
+  if (typeof seconds !== "number") lengths.set("", "The time between its reports");
+  else if (!lengths.has(seconds)) lengths.set(seconds, many(seconds, "second"));
+  const field = selectField("Each site's trial lasts", [...lengths], seconds ?? "");
+  return { field, seconds: () => (field.value() === "" ? undefined : Number(field.value())) };
+}
 
 /** @param {Rollout} [rollout] the one to change */
 function offerForm(rollout) {
@@ -237,10 +256,11 @@ function offerForm(rollout) {
     listed = textField("Also these sites", { value: rollout?.listed.join(", "), placeholder: "north, south" }),
     failed = textField("Stop if more than this percentage fails", { ...percent, value: rollout?.max_failed ?? 10 }),
     silent = durationField("A silent site has failed after", rollout?.silent_s ?? 3600),
+    trial = trialField(rollout?.trial_s),
     sent = h("progress", { "aria-label": "Upload progress", max: 1, value: 0, hidden: true });
   const made = form(
     rollout ? ["Offer ", say(rollout.version)] : "Offer an update",
-    [!rollout && file, share, listed, folded("More options", failed, silent), sent],
+    [!rollout && file, share, listed, trial.field, folded("More options", failed, silent), sent],
     "Offer",
     async () => {
       const chosen = file.control.files?.[0];
@@ -263,19 +283,20 @@ function offerForm(rollout) {
           sites: wordsOf(listed),
           max_failed: Number(failed.value()),
           silent_s: silent.seconds(),
+          trial_s: trial.seconds(),
         });
     },
   );
 }
 
 /** @type {(rollout: Rollout, latest: () => Rollout) => HTMLElement} */
-function rolloutRow({ id, version, board, share, listed, stopped, counts }, latest) {
+function rolloutRow({ id, version, board, share, listed, stopped, counts, on_trial = 0 }, latest) {
   const name = board === "setup" ? `Setup revision ${version}` : `${version} for ${board}`,
     whom = [
       ...(share > 0 ? [`${share} % of the sites`] : []),
       ...(listed.length > 5 ? [`${listed.length} listed sites`] : listed),
     ].join(", "),
-    states = Object.entries(counts)
+    states = Object.entries({ "on trial": on_trial, ...counts, installing: counts.installing - on_trial })
       .flatMap(([state, count]) => (count > 0 ? `${number(count)} ${state}` : []))
       .join(", ");
   const showSites = () =>
@@ -331,7 +352,7 @@ function rolloutsPart() {
     ...watcher,
     element: section(
       "Updates",
-      "Sites that allow updates fetch them from this hub. A rollout stops when too many fail.",
+      "Sites that allow updates fetch them from this hub. A rollout widens as sites pass a trial, and stops when one fails it.",
       button("Offer an update…", () => offerForm()),
       watcher.failure,
       list,

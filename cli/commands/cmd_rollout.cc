@@ -9,6 +9,7 @@
 #include "cli/gateway/firmware_client.h"
 #include "cli/sizes.h"
 #include "core/base/json.h"
+#include "core/base/numbers.h"
 
 namespace ringlet::cli {
 namespace {
@@ -17,7 +18,7 @@ constexpr const char *kRolloutsPath = "/api/v1/rollouts", *kHubUpdatesPath = "/a
 
 struct RolloutWork {
   AdminOptions admin;
-  std::string action = "list", what, sites, silent;
+  std::string action = "list", what, sites, silent, trial;
   std::optional<uint32_t> share, max_failed;
   SetupSigning signing;
 };
@@ -45,6 +46,7 @@ void print_rollouts(const Json& json) {
     for (const Json& site : rollout.at("sites")) {
       rows.emplace_back();
       for (const char* name : {"site", "state", "percent", "detail"}) rows.back().push_back(rollout_word(site, name));
+      if (site.value("on_trial", false)) rows.back()[1] = "on trial";
     }
     if (!rows.empty())
       std::fputs(text_table({"site", "state", "% downloaded", "detail"}, rows).c_str(), stdout);
@@ -106,12 +108,15 @@ int set_permission(const RolloutWork& work) {
 }
 
 int change(const RolloutWork& work) {
+  const Result<uint64_t> trial_s = work.trial == "off" || work.trial == "0" ? uint64_t{0} : parse_seconds(work.trial);
+  if (!work.trial.empty() && !trial_s) return wrong_usage("--trial must be a time such as 5m or 2h, or off");
   const auto id = rollout_id(work);
   if (!id) return fail_with(id.error());
   Json body = {{"action", work.action == "add" ? "offer" : work.action}, {"id", *id}};
   if (work.share) body["share"] = *work.share;
   if (work.max_failed) body["max_failed"] = *work.max_failed;
   if (!work.silent.empty()) body["silent_s"] = parse_seconds(work.silent).value_or(0);
+  if (!work.trial.empty()) body["trial_s"] = *trial_s;
   for (const std::string& site : split_list(work.sites)) body["sites"].push_back(printable(site));
   return print_answer(ask_admin(work.admin.address, "POST", kRolloutsPath, body.dump()), work.admin.json,
                       print_rollouts);
@@ -132,15 +137,31 @@ int print_signing_key(const RolloutWork& work) {
   return kDone;
 }
 
-int sign_for_sites(const RolloutWork& work) {
+SetupSigning signing_of(const RolloutWork& work) {
   SetupSigning signing = work.signing;
   signing.file = work.what;
   signing.sites = split_list(work.sites);
-  const auto revision = sign_setup_file(signing);
-  if (!revision) return fail_with(revision.error());
-  const std::string text =
-      "signed revision " + std::to_string(*revision) + " for " + (work.sites == "*" ? "all sites" : work.sites);
-  std::puts((work.admin.json ? Json{{"revision", *revision}}.dump() : text).c_str());
+  return signing;
+}
+
+std::string sites_text(const RolloutWork& work) { return work.sites == "*" ? "all sites" : work.sites; }
+
+int sign_for_sites(const RolloutWork& work) {
+  const auto setup = sign_setup_file(signing_of(work));
+  if (!setup) return fail_with(setup.error());
+  for (const std::string& note : setup->notes) std::fprintf(stderr, "note: %s\n", printable(note).c_str());
+  const std::string text = "signed revision " + std::to_string(setup->revision) + " for " + sites_text(work) +
+                           (setup->variants > 1 ? ", and checked " + counted(setup->variants, "variant") : "");
+  const Json json = {{"revision", setup->revision}, {"variants", setup->variants}};
+  std::puts((work.admin.json ? json.dump() : text).c_str());
+  return kDone;
+}
+
+int endorse_for_sites(const RolloutWork& work) {
+  const auto key = endorse_key_file(signing_of(work));
+  if (!key) return fail_with(key.error());
+  const std::string text = "endorsed the key " + *key + " for " + sites_text(work);
+  std::puts((work.admin.json ? Json{{"key", *key}}.dump() : text).c_str());
   return kDone;
 }
 
@@ -149,14 +170,16 @@ int sign_for_sites(const RolloutWork& work) {
 void add_rollout(CommandLine& line) {
   Verb* command = line.add_verb("rollout", "update the firmware or the setup of a hub's sites");
   auto work = std::make_shared<RolloutWork>();
-  command->add_option("file", &work->what,
-                      "the file; for remove, stop and resume, the board or a setup's ID, if the hub offers several");
+  command->add_option(
+      "file", &work->what,
+      "the file; for set, remove, stop and resume, the board or a setup's ID, if the hub offers several");
   command->add_option("--share", &work->share, "offer it to this share of the sites")
       ->type_name("PERCENT")
       ->between(1, 100);
   command
-      ->add_option("--sites", &work->sites,
-                   "offer it to these sites, separated by commas; for sign, also patterns such as store-* or *")
+      ->add_option(
+          "--sites", &work->sites,
+          "offer it to these sites, separated by commas; for sign and endorse, also patterns such as store-* or *")
       ->type_name("NAMES");
   command
       ->add_option("--max-failed", &work->max_failed,
@@ -167,10 +190,23 @@ void add_rollout(CommandLine& line) {
   command->add_option("--silent", &work->silent, "a site that has not finished after this time has failed")
       ->type_name("TIME")
       ->preset("1h");
-  command->add_option("--signing-key", &work->signing.key_file, "the private key from `ringlet rollout key`")
+  command
+      ->add_option("--trial", &work->trial,
+                   "how long a site must work before it counts as done, or off; default: the time between its reports")
+      ->type_name("TIME");
+  command
+      ->add_option("--signing-key", &work->signing.key_file,
+                   "the private key from `ringlet rollout key`; for endorse, the offline one")
       ->type_name("FILE");
-  command->add_option("--out", &work->signing.out, "where to write the signed setup")->type_name("FILE");
-  command->add_option("--revision", &work->signing.revision, "the setup's revision, instead of the one in its file")
+  command
+      ->add_option("--endorsement", &work->signing.endorsement_file,
+                   "from `ringlet rollout endorse`: lets sites replace their key with the one that signs")
+      ->type_name("FILE");
+  command->add_option("--out", &work->signing.out, "where to write the signed setup or the endorsement")
+      ->type_name("FILE");
+  command
+      ->add_option("--revision", &work->signing.revision,
+                   "the setup's revision, instead of the one in its file, or that of the endorsement")
       ->type_name("N");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet rollout add ringlet-x86-64.update --share 10", "update a tenth of the sites"},
@@ -178,14 +214,18 @@ void add_rollout(CommandLine& line) {
   command->add_actions(
       work,
       {{"list", "", "on a hub: list the updates and their sites", list},
-       {"add", "FILE [--share --sites --max-failed --silent]",
+       {"add", "FILE [--share --sites --max-failed --silent --trial]",
         "on a hub: offer an update or a signed setup, or change who gets it", add, "offer"},
+       {"set", "[BOARD] --trial", "on a hub: change the length of the trial, also for sites that are on it", change},
        {"remove", "[BOARD]", "on a hub: delete an update", change},
        {"stop", "[BOARD]", "on a hub: stop offering an update", change},
-       {"resume", "[BOARD]", "on a hub: offer a stopped update again", change},
+       {"resume", "[BOARD] [--trial]", "on a hub: offer a stopped update again", change},
        {"key", "FILE", "print the public half of a key for signing setups, and create the key if it is missing",
         print_signing_key},
-       {"sign", "FILE --signing-key --sites --out [--revision]", "sign a setup file for these sites", sign_for_sites},
+       {"sign", "FILE --signing-key --sites --out [--revision --endorsement]", "sign a setup file for these sites",
+        sign_for_sites},
+       {"endorse", "FILE --signing-key --sites --revision --out",
+        "with the offline key, let the public key in FILE replace the signing key of these sites", endorse_for_sites},
        {"allow", "", "on a site: install the hub's updates", set_permission},
        {"forbid", "", "on a site: do not install the hub's updates", set_permission},
        {"status", "", "on a site: show the permission and an update's progress", show_permission}});

@@ -12,7 +12,9 @@
 #include "core/base/numbers.h"
 #include "core/base/utf8.h"
 #include "core/catalog/logins/api_tokens.h"
+#include "core/features/fleet/updates/update_file.h"
 #include "core/os/os_rng.h"
+#include "net/admin/setup/setup_export.h"
 #include "net/client/whole_file.h"
 
 namespace ringlet::cli {
@@ -20,7 +22,7 @@ namespace {
 
 struct SetupWork {
   AdminOptions admin;
-  std::string action, file, secrets;
+  std::string action, file, secrets, site;
   bool is_dry_run = false, prunes = false;
 };
 
@@ -29,14 +31,29 @@ int export_setup_file(const SetupWork& work) {
                       [](const Json& json) { std::fputs(json.at("file").get<std::string>().c_str(), stdout); });
 }
 
+Status show_site_values(const SetupWork& work, const http::SetupTemplate& read) {
+  if (work.site.ends_with('*') || !check_site_patterns({work.site}))
+    return invalid("--site must be the name of one site, as `ringlet site list` shows it");
+  if (!read.values || !work.is_dry_run || work.admin.json) return {};
+  for (const std::string& name : read.values->used)
+    if (const http::SetupValue* value = read.values->find(name, work.site))
+      std::printf("value %s = %s (line %u)\n", printable(name).c_str(),
+                  printable(http::toml_value(*value->json)).c_str(), value->line);
+  std::fflush(stdout);
+  return {};
+}
+
 Result<std::string> send_setup_file(const SetupWork& work) {
   TRY(const std::string text, read_setup_text(work.file));
-  TRY(const http::SetupFile file, http::read_setup_file(text));
+  TRY(const http::SetupTemplate read, http::read_setup_template(text));
+  const http::SetupFile& file = read.file;
+  if (!work.site.empty()) TRY_STATUS(show_site_values(work, read));
   if (!work.secrets.empty()) TRY_STATUS(whole_path(work.secrets));
   TRY(const auto secrets, read_setup_secrets(file, work.secrets.empty() ? secrets_beside(work.file) : work.secrets));
   Json body;
   body["file"] = text;
   for (const auto& [name, secret] : secrets) body["secrets"][name] = secret;
+  if (!work.site.empty() && read.values) body["site"] = work.site;
   body["dry_run"] = work.is_dry_run;
   body["prune"] = work.prunes;
   return ask_admin(work.admin.address, "POST", "/api/v1/setup", body.dump());
@@ -81,15 +98,17 @@ void add_setup(CommandLine& line) {
   command
       ->add_option("--secrets", &work->secrets, "the directory of its secret files; default: secrets, beside the file")
       ->type_name("DIR");
+  command->add_option("--site", &work->site, "take the values of this site; default: the node's own name at its hub")
+      ->type_name("NAME");
   command->add_flag("--dry-run", work->is_dry_run, "show the differences, and change nothing");
   command->add_flag("--prune", work->prunes, "remove the rules that an earlier file created and this one leaves out");
   add_admin_options(*command, work->admin);
   command->add_examples({{"ringlet setup export", "print this node's setup"},
                          {"ringlet setup apply setup.toml --dry-run", "show what the file would change"}});
-  command->add_actions(work,
-                       {{"export", "", "print the setup as TOML, without its secrets", export_setup_file},
-                        {"apply", "FILE [--secrets --dry-run --prune]", "make the ring match a file", apply_setup_file},
-                        {"token", "", "print a random secret for a token of a setup file", print_token_secret}});
+  command->add_actions(
+      work, {{"export", "", "print the setup as TOML, without its secrets", export_setup_file},
+             {"apply", "FILE [--secrets --site --dry-run --prune]", "make the ring match a file", apply_setup_file},
+             {"token", "", "print a random secret for a token of a setup file", print_token_secret}});
 }
 
 }  // namespace ringlet::cli

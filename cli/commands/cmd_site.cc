@@ -68,6 +68,8 @@ void print_sites(const Json& json) {
                (finding.value("cause", "").empty() ? "" : " " + text_of(finding, "cause")) + "\n";
     if (!site.value("setup_error", "").empty())
       notes += name + " has not applied a setup: " + text_of(site, "setup_error") + "\n";
+    if (!site.value("setup_differences", "").empty())
+      notes += name + " differs from its setup: " + text_of(site, "setup_differences") + "\n";
     if (site.at("lacks_ca").get<bool>()) notes += name + " lacks the hub's newest CA\n";
     if (!site.at("invitation_expires_ms").is_null())
       notes += name + " has an unused token, valid until " + time_of(site, "invitation_expires_ms") + " UTC\n";

@@ -96,7 +96,7 @@ Status check_own_certificate(const std::string& text) {
 Status take_setup_file(const std::string& path, const std::string& name) {
   TRY(const std::string text, read_setup_text(path));
   TRY_STATUS(store_setting(name, text));
-  TRY_STATUS(http::read_setup_file(text));
+  TRY_STATUS(http::read_setup_template(text));
   return {};
 }
 

@@ -94,6 +94,18 @@ Result<client::Proxy> proxy_of(const ServeConfig& config) {
   return proxy;
 }
 
+static Status check_hub_keys(const ServeConfig& config) {
+  if (!config.hub_setup_key.empty()) TRY_STATUS(public_key_pem(config.hub_setup_key));
+  if (config.hub_offline_key.empty()) return {};
+  if (!public_key_pem(config.hub_offline_key))
+    return fail(Errc::config,
+                "--hub-offline-key is no public key: give the whole line that `ringlet rollout key` prints");
+  if (config.hub_setup_key.empty() || config.hub_setup_key == config.hub_offline_key)
+    return fail(Errc::config,
+                "--hub-offline-key only replaces the key of --hub-setup-key: give both, and two different keys");
+  return {};
+}
+
 Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_bytes) {
   if (config.data.empty()) return fail(Errc::config, "--data is required: specify the directory for the node's data");
   TRY_STATUS(check_texts(config));
@@ -101,7 +113,7 @@ Status check(const ServeConfig& config, std::optional<uint64_t> host_memory_byte
   TRY_STATUS(check_device_subnet(config));
   TRY_STATUS(proxy_of(config));
   TRY_STATUS(verify_every_seconds(config));
-  if (!config.hub_setup_key.empty()) TRY_STATUS(public_key_pem(config.hub_setup_key));
+  TRY_STATUS(check_hub_keys(config));
   TRY_STATUS(read_member_list(config));
   if (!holds_node(config.data)) TRY_STATUS(check_is_listed(config));
   if (config.witness && config.export_only) return fail(Errc::config, "--export-only: a witness has no rows to export");

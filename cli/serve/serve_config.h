@@ -60,7 +60,8 @@ struct ServeConfig {
   std::string insecure_listen;      // must say kAcceptRisk for a listener that others can reach
   std::string setup, setup_secrets;
   std::string proxy, proxy_password_file, proxy_bypass;
-  std::string hub_setup_key;  // empty: the site takes no setup from its hub
+  std::string hub_setup_key;    // empty: the site takes no setup from its hub
+  std::string hub_offline_key;  // empty: only the owner can replace that key
   bool hub_setup_admin = false, hub_diagnose = false;
 };
 inline constexpr const char* kAcceptRisk = "i-accept-the-risk";

@@ -81,6 +81,8 @@ constexpr Setting kSettings[] = {
      "comma-separated domains, addresses and subnets that are reached without the proxy"},
     {kReached, "hub-setup-key", &C::hub_setup_key, "KEY",
      "apply the hub's setups that are signed with this key, as `ringlet rollout key` prints it"},
+    {kReached, "hub-offline-key", &C::hub_offline_key, "KEY",
+     "let this second key, which you keep offline, replace the key that signs the hub's setups"},
     {kReached, "hub-setup-admin", &C::hub_setup_admin, "",
      "let the hub's setups also define administrators and backup destinations, which gives their signer full control"},
     {kReached, "hub-diagnose", &C::hub_diagnose, "",

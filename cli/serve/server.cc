@@ -161,6 +161,7 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
                         .alert_sender = client::make_alert_sender(machine_.env().clock, proxy_),
                         .update_key = update_key,
                         .hub_setup_key = public_key_pem(config_.hub_setup_key).value_or(""),
+                        .hub_offline_key = public_key_pem(config_.hub_offline_key).value_or(""),
                         .allows_hub_diagnosis = config_.hub_diagnose,
                         .shown_settings = shown_settings(config_),
                         .broker_client = network_broker_client(machine_, proxy_),

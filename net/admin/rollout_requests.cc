@@ -1,6 +1,8 @@
 // A witness and a node that only exports have neither service, and report nothing.
 #include "net/admin/rollout_requests.h"
 
+#include <algorithm>
+
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/features/fleet/sites/site_list.h"
@@ -29,7 +31,9 @@ Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& 
   json["listed"] = std::move(listed);
   json["max_failed"] = rollout.max_failed;
   json["silent_s"] = rollout.silent_s;
-  json["stopped"] = reason_to_stop(rollout, sites);
+  json["trial_s"] = rollout.trial_s ? Json(*rollout.trial_s) : Json();
+  json["on_trial"] = std::ranges::count_if(sites, &RolloutSite::is_on_trial);
+  json["stopped"] = shows_sites ? reason_to_stop(rollout, sites) : without_site(reason_to_stop(rollout, sites));
   const std::string silence = "it has not finished within " + rough_span(static_cast<double>(rollout.silent_s)) + ". ";
   for (const UpdateState state : {failed, rejected, installing, waiting, downloading, offered, done}) {
     const size_t before = rows.size();
@@ -38,7 +42,8 @@ Json rollout_json(const ListedRollout& rollout, const std::vector<RolloutSite>& 
         rows.push_back({{"site", site.name},
                         {"state", name_of(state)},
                         {"percent", uint64_t{site.percent}},
-                        {"detail", site.is_silent ? silence + site.detail : site.detail}});
+                        {"detail", site.is_silent ? silence + site.detail : site.detail},
+                        {"on_trial", site.is_on_trial()}});
     json["counts"][name_of(state)] = rows.size() - before;
   }
   json["sites"] = std::move(rows);
@@ -54,6 +59,7 @@ Rollouts::Edit offer_edit(const Json& body) {
   const auto share = count_of(body, "share");
   const auto max_failed = count_of(body, "max_failed");
   const auto silent_s = count_of(body, "silent_s");
+  const auto trial_s = count_of(body, "trial_s");
   const std::vector<std::string> names = strings_of(body, "sites");
   return [=](Rollout& rollout) {
     if (share || !names.empty()) {
@@ -62,6 +68,7 @@ Rollouts::Edit offer_edit(const Json& body) {
     }
     rollout.max_failed = max_failed.value_or(rollout.max_failed);
     rollout.silent_s = silent_s.value_or(rollout.silent_s);
+    if (trial_s) rollout.trial_s = trial_s;
   };
 }
 
@@ -75,8 +82,12 @@ Result<Task<Status>> rollout_change(const Call& call, Rollouts* rollouts) {
     return rollouts->change(id, [](Rollout& rollout) {
       if (rollout.stopped.empty()) rollout.stopped = "an administrator has stopped it";
     });
+  const auto trial_s = count_of(body, "trial_s");
+  if (action == "set" && !trial_s) return invalid("`set` changes the trial: give 'trial_s'");
+  if (action == "set") return rollouts->change(id, [trial_s](Rollout& rollout) { rollout.trial_s = trial_s; });
   if (action == "resume")
-    return rollouts->change(id, [](Rollout& rollout) {
+    return rollouts->change(id, [trial_s](Rollout& rollout) {
+      if (trial_s) rollout.trial_s = trial_s;
       if (!std::exchange(rollout.stopped, "").empty() || kind_of_update(rollout.offer.text) == UpdateKind::setup)
         ++rollout.round;
     });
@@ -137,9 +148,12 @@ void add_rollout_requests(Routes& routes, Node& node) {
                 "that this hub offers.")
           .responds(field::object(kRolloutsShape))
           .returns("`rollouts`, each with `board`, `version`, `id`, `bytes`, `share`, `listed`, `max_failed`, "
-                   "`silent_s`, `stopped` (why, or empty), `counts` by state, and `sites`, worst first. A site has "
+                   "`silent_s`, `trial_s` (null: the default), `stopped` (why, or empty), `counts` by state, how many "
+                   "of the "
+                   "installing sites are `on_trial`, and `sites`, worst first. A site has "
                    "`site`, `state` (`failed`, `rejected`, `installing`, `waiting`, `downloading`, `offered` or "
-                   "`done`), `percent` and `detail`. A setup has the board `setup`, its revision as the version, and "
+                   "`done`), `percent`, `detail` and `on_trial`. A setup has the board `setup`, its revision as the "
+                   "version, and "
                    "its sites in `signed_for`. Lists of sites are empty for a role that may not read their tables."),
       serve_rollouts);
   add(RouteSpec("POST", "/api/v1/rollouts/file", Need::administrator,
@@ -150,13 +164,16 @@ void add_rollout_requests(Routes& routes, Node& node) {
           .returns("`id`, and `bytes` received so far."),
       store_rollout_file);
   add(RouteSpec("POST", "/api/v1/rollouts", Need::administrator, "Starts or changes a rollout.")
-          .field("action", field::string.required().one_of("offer|stop|resume|remove"),
-                 "`offer`, `stop`, `resume` or `remove`.")
+          .field("action", field::string.required().one_of("offer|set|stop|resume|remove"),
+                 "`offer`, `set` (only the trial), `stop`, `resume` or `remove`.")
           .field("id", field::string.required(), "The uploaded update.")
           .field("share", field::integer.used(kOffers), "Percent of the sites that get the offer.")
           .field("sites", field::string.list().used(kOffers), "Names of sites that get it.")
           .field("max_failed", field::integer.used(kOffers), "Percent of the begun sites that may fail. Default: 10.")
           .field("silent_s", field::integer.used(kOffers), "Seconds within which a site must finish. Default: 3600.")
+          .field("trial_s", field::integer,
+                 "Seconds of each site's [trial](setup.md#let-a-rollout-prove-itself), or 0 for none. Default: the "
+                 "time between its reports.")
           .example(R"({"action": "offer", "id": "3fa4c1d09b27e655", "share": 10})")
           .strict(kOffers)
           .responds(field::object(kRolloutsShape))

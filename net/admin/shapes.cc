@@ -20,6 +20,10 @@ constexpr Field kSiteMembers[] = {{"name", field::string.required()},
                                   {"findings", field::object(kSiteFindingShape).list().required()},
                                   {"setup_revision", field::integer.or_null()},
                                   {"setup_error", field::string},
+                                  {"setup_on_trial", field::boolean},
+                                  {"setup_differences", field::string},
+                                  {"setup_key", field::string},
+                                  {"has_offline_key", field::boolean},
                                   {"allows_diagnosis", field::boolean},
                                   {"disk_free_bytes", field::integer.required()},
                                   {"disk_total_bytes", field::integer.required()},
@@ -39,7 +43,8 @@ constexpr Shape kSitesShape{"Sites", kSitesMembers};
 constexpr Field kProgressMembers[] = {{"site", field::string.required()},
                                       {"state", field::string.required()},
                                       {"percent", field::integer.required()},
-                                      {"detail", field::string.required()}};
+                                      {"detail", field::string.required()},
+                                      {"on_trial", field::boolean}};
 constexpr Shape kProgressShape{"Progress", kProgressMembers};
 
 constexpr Field kRolloutMembers[] = {{"id", field::string.required()},
@@ -49,6 +54,8 @@ constexpr Field kRolloutMembers[] = {{"id", field::string.required()},
                                      {"listed", field::string.list().required()},
                                      {"max_failed", field::integer.required()},
                                      {"silent_s", field::integer.required()},
+                                     {"trial_s", field::integer.or_null()},
+                                     {"on_trial", field::integer},
                                      {"stopped", field::string.required()},
                                      {"counts", field::integer.map().required()},
                                      {"sites", field::object(kProgressShape).list().required()}};

@@ -31,10 +31,17 @@ Json addresses_json(const std::vector<UplinkHost>& hosts) {
 
 constexpr BodyCondition kJoinsHub{"for `join`", [](const Json& body) { return member_of(body, "action") == "join"; }};
 
-void add_setup_json(const std::optional<UpdateStatus>& setup, Json& json) {
+void add_setup_json(const SiteReport& report, Json& json) {
+  const std::optional<UpdateStatus>& setup = report.setup;
   const bool takes_setups = setup && setup->boards.contains(kSetupBoard);
+  const bool has_applied = setup && (setup->state == UpdateState::done || setup->state == UpdateState::installing);
+  const SetupDetails details = report.setup_details.value_or(SetupDetails{});
   json["setup_revision"] = takes_setups ? Json(std::min(setup->boards.at(kSetupBoard), kSetupRevisionMax)) : Json();
-  json["setup_error"] = takes_setups && setup->state != UpdateState::done ? setup->detail : "";
+  json["setup_error"] = takes_setups && !has_applied ? setup->detail : "";
+  json["setup_on_trial"] = details.is_on_trial && has_applied;
+  json["setup_differences"] = details.differences;
+  json["setup_key"] = details.key;
+  json["has_offline_key"] = details.has_offline_key;
 }
 
 Json site_json(const SiteLine& line) {
@@ -50,7 +57,7 @@ Json site_json(const SiteLine& line) {
   json["version"] = line.total.version;
   json["lacks_ca"] = line.lacks_ca;
   json["allows_diagnosis"] = line.total.allows_diagnosis;
-  add_setup_json(line.total.setup, json);
+  add_setup_json(line.total, json);
   const std::pair<const char*, uint64_t> counts[] = {{"nodes", line.nodes},
                                                      {"backlog_rows", line.total.backlog_rows},
                                                      {"lost_rows", line.total.lost_rows},
@@ -99,11 +106,26 @@ void drop_errors_of_removed_setups(const std::vector<ListedRollout>& offered, st
       setup->detail.clear();
 }
 
+// Such a site gets no offer, so it cannot give the reason itself.
+void add_errors_of_older_sites(const std::vector<ListedRollout>& offered, std::vector<SiteLine>& lines) {
+  for (SiteLine& line : lines) {
+    const auto newest = std::ranges::find_if(offered, [&name = line.role->name](const ListedRollout& rollout) {
+      return rollout.update.is_setup() && rollout.update.is_for(name) &&
+             (rollout.share == 100 || rollout.listed.contains(name));
+    });
+    if (newest == offered.end() || !line.total.setup) continue;
+    if (std::string why = why_too_old(newest->update, line.total.version); !why.empty())
+      line.total.setup = {line.total.setup->boards, newest->id, UpdateState::rejected, 0, std::move(why)};
+  }
+}
+
 Task<Response> list_sites(const Call& call, Node& node) {
   Hub* const hub = node.find_service<Hub>();
   if (hub == nullptr) co_return answer(sites_json(call, {}, {}, {}));
   auto lines = co_await hub->list();
-  if (lines) drop_errors_of_removed_setups(list_rollouts(node.catalog()), *lines);
+  const std::vector<ListedRollout> offered = list_rollouts(node.catalog());
+  if (lines) drop_errors_of_removed_setups(offered, *lines);
+  if (lines) add_errors_of_older_sites(offered, *lines);
   co_return lines ? answer(sites_json(call, *lines, hub->restores(), hub->unknown_sites())) : refuse(lines.error());
 }
 

@@ -1,6 +1,9 @@
 // Any bytes as an update's manifest, and as each record and message of updates from a hub: what is accepted survives a round trip.
+#include "core/catalog/logins/base64.h"
 #include "core/features/fleet/updates/rollout_plan.h"
 #include "core/features/fleet/updates/setup_plan.h"
+#include "core/features/fleet/updates/signing_keys.h"
+#include "core/features/fleet/updates/trial_plan.h"
 
 using namespace ringlet;
 
@@ -24,6 +27,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   round_trip(input, rollout_site_fields);
   const UpdateOffer offer{Bytes(input), ""};
   round_trip<SiteSetupRecord>(input, fields_of);
+  round_trip<SiteTrial>(input, fields_of);
+  round_trip<SetupDetails>(input, fields_of);
+  round_trip<TrialOrder>(input, fields_of);
+  if (const auto endorsement = parse_endorsement(to_base64(input)))
+    MUST(parse_endorsement(endorsement_text(*endorsement)));
   judge_setup(read_unverified_update_head(head_of(offer), UpdateKind::setup), "north", {});
   UpdateChecker(offer).add(head_of(offer).append(input));
   return 0;

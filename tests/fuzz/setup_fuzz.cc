@@ -5,10 +5,12 @@
 
 #include "core/base/must.h"
 #include "core/env/seeded_rng.h"
+#include "core/features/fleet/sites/records.h"
 #include "core/os/os_clock.h"
 #include "core/query/ddl/schema_statements.h"
 #include "net/admin/setup/setup_export.h"
 #include "net/admin/setup/setup_plan.h"
+#include "net/admin/setup/way_back.h"
 
 using namespace ringlet;
 
@@ -17,7 +19,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = setup::decode_setup_record(bytes);
   std::ignore = setup::decode_content(bytes);
   std::ignore = decode_revocations(bytes);
-  auto file = http::read_setup_file(bytes);
+  std::ignore = fleet::from_bytes<http::WayBack>(bytes);
+  std::ignore = fleet::from_bytes<http::StatedSetup>(bytes);
+  auto file = http::read_setup_file(bytes, "north");
   if (!file) return 0;
   const OsClock clock;
   Stamps stamps(clock, ShardId{0}, 1);

@@ -258,6 +258,7 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"admin-password-file", "it reads a real file, and logins decide only who may write"},
       {"setup", "it reads a real file; setup_sim_test.cc applies the drawn configurations"},
       {"hub-setup-key", "the scene 'hub offers a setup' sets it"},
+      {"hub-offline-key", "the scene 'hub offers a setup' sets it"},
       {"hub-setup-admin", "it only lifts a check of a hub's setup"},
       {"hub-diagnose", "a diagnosis changes nothing"},
       {"setup-secrets", "it names a real directory"},

@@ -12,6 +12,7 @@
 #include "core/features/fleet/updates/firmware_files.h"
 #include "core/features/fleet/updates/installer.h"
 #include "core/features/fleet/updates/rollouts.h"
+#include "core/features/fleet/updates/signing_keys.h"
 #include "core/features/uplink/uplinks.h"
 #include "net/admin/setup/setup_service.h"
 #include "tests/sim/combined_features.h"
@@ -130,9 +131,14 @@ class UplinkFeature final : public Feature {
   void prepare_setup() {
     SeededRngSource rng(1);
     const std::string key = make_signing_key(rng).value();
-    setup_ = sign_setup("[hub]\naddresses = ['moved']\n", 1, {"*"}, key).value();
-    for (size_t m = 0; m < scene_.cluster.size(); ++m)
-      scene_.cluster.node(m).enable_services().hub_setup_key = public_key_pem(public_key_line(key).value()).value();
+    const std::string offline = make_signing_key(rng).value(), line = public_key_line(key).value();
+    const Endorsement endorsement = endorse_key(line, 1, {"*"}, offline).value();
+    setup_ = sign_setup("[hub]\naddresses = ['moved']\n[values]\n", 1, {"*"}, key, true, endorsement).value();
+    for (size_t m = 0; m < scene_.cluster.size(); ++m) {
+      ServiceOptions& options = scene_.cluster.node(m).enable_services();
+      options.hub_setup_key = public_key_pem(line).value();
+      options.hub_offline_key = public_key_pem(public_key_line(offline).value()).value();
+    }
   }
 
   // The uplink changes its address amid its backlog, unless the weather prevents that.

@@ -11,10 +11,15 @@ namespace ringlet::sim {
 namespace {
 
 struct RecordingApplier final : setup::Applier {
-  Task<Result<setup::Outcome>> apply_from_hub(std::string text, uint64_t revision) override {
-    revisions.push_back(revision);
-    co_return setup::Outcome{.hub_addresses = {{text, 9042}}};
+  Task<Result<setup::Outcome>> apply_from_hub(setup::HubSetup setup) override {
+    revisions.push_back(setup.revision);
+    co_return setup::Outcome{.hub_addresses = {{setup.text, 9042}}};
   }
+  Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> /*entries*/) override {
+    co_return invalid("it begins no trial");
+  }
+  Task<Status> go_on(bool /*ends_trial*/) override { co_return invalid("it begins no trial"); }
+  std::vector<std::string> differences() override { return {}; }
   std::string exported() const override { return ""; }
   std::string problem() const override { return ""; }
 

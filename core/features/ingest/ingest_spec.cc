@@ -135,9 +135,8 @@ std::optional<Finding> about_sources(Node& node, std::string (*trouble_of)(const
 }
 
 std::optional<Finding> find_source_failing(Node& node) {
-  constexpr uint64_t kToleratedMillis = 15'000;
   return about_sources(
-      node, [](const SourceStatus& status) { return status.failing_ms < kToleratedMillis ? "" : status.error; },
+      node, [](const SourceStatus& status) { return status.failing_ms < kFailingSourceMillis ? "" : status.error; },
       "Messages from an MQTT broker are not being stored.",
       "Fix the cause soon, because a broker drops messages once its queue is full. The node keeps trying.");
 }
@@ -146,6 +145,16 @@ std::optional<Finding> find_source_incomplete(Node& node) {
   return about_sources(
       node, [](const SourceStatus& status) { return status.warning; }, "An MQTT source may be missing messages.",
       "Change the broker's settings, or those of the source with `ringlet mqtt source set NAME`.");
+}
+
+// The restore has its own finding for a source that it has left paused.
+std::optional<Finding> find_source_paused(Node& node) {
+  std::vector<std::string> cases;
+  for (const MqttSource& source : sources_in(*node.catalog().entries()))
+    if (source.is_paused && !source.generated_id.empty()) cases.push_back("the source " + source.name + " is paused");
+  return about_rules(HealthLevel::warn, "An MQTT source stores no messages.", std::move(cases),
+                     "A broker drops messages once its queue is full. Run `ringlet mqtt source resume NAME`, or remove "
+                     "the source.");
 }
 
 std::optional<Finding> find_session_lost(Node& node) {
@@ -224,6 +233,7 @@ FeatureSpec ingest_spec() {
       .entry_kinds = {rule_entries(), source_entries()},
       .health = {.findings = {{"mqtt_source_failing", find_source_failing, true, "no MQTT source is failing any more"},
                               {"mqtt_source_incomplete", find_source_incomplete, true},
+                              {"mqtt_source_paused", find_source_paused},
                               {kSessionLost, find_session_lost, true},
                               {"mqtt_series_mixed", find_series_mixed, true},
                               {"mqtt_twin_tables", find_twin_tables},

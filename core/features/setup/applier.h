@@ -4,21 +4,26 @@
 // Always holds
 //   - a file takes effect as a whole or not at all, and applying it again changes nothing
 //   - secret files of a hub's setup are read only from the directory of `serve --setup-secrets`, which no route or file can change
+//   - a setup on trial, its way back and the entry kTrialEntry are stored by one command, and so is their end
 //   - errors and notes contain no secret
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/base/result.h"
+#include "core/catalog/catalog_command.h"
 #include "core/env/task.h"
 
 namespace ringlet::setup {
 
 inline constexpr size_t kFileBytesMax = size_t{512} << 10;
+inline constexpr const char* kTrialEntry = "fleet/trial";
 
 struct Outcome {
   std::vector<std::string> changes, notes;  // each is one line
@@ -26,14 +31,34 @@ struct Outcome {
       hub_addresses;  // `addresses` of the file's [hub], which the caller applies
 };
 
+// What a setup on trial does to a site.
+struct Change {
+  const CatalogEntries &before, &after;
+  std::set<std::string> sections;  // in which it changes something
+  std::set<std::string> outgoing;  // the filters of MQTT rules that it replaces, which stay until their successors work
+};
+
+// The caller has checked the signature and that the revision is not an older one.
+struct HubSetup {
+  std::string text, site;  // UTF-8
+  uint64_t revision = 0;
+  bool is_first_of_key = false;                    // the revisions of earlier setups do not count
+  std::function<Bytes(const Change&)> trial = {};  // pure; gives the value of kTrialEntry. Empty: there is no trial
+};
+
 class Applier {
  public:
   virtual ~Applier() = default;
-  // `text` is UTF-8. The caller has checked the signature and that `revision` is not an older one. Errc::invalid: the file does not fit
-  // this node, and the message begins with its line. Any other error may pass by itself.
-  virtual Task<Result<Outcome>> apply_from_hub(std::string text, uint64_t revision) = 0;
-  virtual std::string exported() const = 0;  // the present setup as a file
-  virtual std::string problem() const = 0;   // why the node's own file is not applied; empty if it is
+  // Errc::invalid: the file does not fit this node, and the message begins with its line. Any other error may pass by itself.
+  // A setup that changes nothing has no trial.
+  virtual Task<Result<Outcome>> apply_from_hub(HubSetup setup) = 0;
+  // Undoes the setup on trial, and sets `entries` in the same command. Returns the titles of what stays, so that nothing is lost.
+  virtual Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> entries) = 0;
+  // Removes the outgoing rules, and with `ends_trial` also the way back and kTrialEntry.
+  virtual Task<Status> go_on(bool ends_trial) = 0;
+  virtual std::vector<std::string> differences() = 0;  // from the hub's last setup, such as "alert warm was removed"
+  virtual std::string exported() const = 0;            // the present setup as a file
+  virtual std::string problem() const = 0;             // why the node's own file is not applied; empty if it is
 };
 
 }  // namespace ringlet::setup

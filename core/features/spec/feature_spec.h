@@ -31,8 +31,9 @@ struct ServiceOptions {
   std::function<std::unique_ptr<UplinkTarget>(const UplinkSettings&, ShardId)> dial_uplink = {};
   StoreThreads* store_threads = nullptr;  // null: calls to stores block Env::asked
   std::shared_ptr<alerts::Sender> alert_sender = {};
-  std::string update_key = {};     // the public key (PEM) that signs the firmware; empty: this is no gateway
-  std::string hub_setup_key = {};  // the public key (PEM) that signs setups; empty: the site takes none from its hub
+  std::string update_key = {};       // the public key (PEM) that signs the firmware; empty: this is no gateway
+  std::string hub_setup_key = {};    // the public key (PEM) that signs setups; empty: the site takes none from its hub
+  std::string hub_offline_key = {};  // the public key (PEM) that may replace that one; empty: none may
   bool allows_hub_diagnosis = false;
   std::string shown_settings = {};  // of the process, without secrets, for a diagnosis
   std::function<Task<void>(Node&, ingest::HeldSource&)> broker_client = {};  // an ingest::BrokerClient

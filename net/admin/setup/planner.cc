@@ -3,13 +3,20 @@
 
 #include <algorithm>
 
+#include "core/base/json.h"
 #include "core/base/utf8.h"
+#include "net/admin/json_body.h"
 #include "net/admin/setup/setup_export.h"
 
 namespace ringlet::http {
 
+Fact rule_fact(const SetupKind& kind, const JsonBody& listed) {
+  return fact_of({title_of(kind, listed), member_of(listed, "id").dump()});
+}
+
 Status SetupPlanner::declare(const SetupItem& item, const std::string& title) {
   const auto [first, is_new] = lines.emplace(title, item.line);
+  plan.titles.insert(title);
   if (is_new) return {};
   return item.error(title + " is also defined in line " + std::to_string(first->second) + ": remove one of them");
 }

@@ -14,6 +14,8 @@
 
 namespace ringlet::http {
 
+Fact rule_fact(const SetupKind& kind, const JsonBody& listed);
+
 struct SetupPlanner {
   setup::Record::OfAuthor& author() { return order.author == SetupAuthor::hub ? record.hub : record.file; }
   // Whether an earlier file has created it, and this one leaves it out and prunes.

@@ -4,7 +4,9 @@
 #include <algorithm>
 #include <cctype>
 #include <cmath>
+#include <optional>
 #include <ranges>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -103,11 +105,15 @@ Result<JsonBody> checked_settings(std::vector<Field> fields, const JsonBody& giv
   return body;
 }
 
+// With `has_values`, a field that may be written out may also refer to a value.
 Status take_references(JsonBody& given, SetupItem& item) {
   for (const std::string_view path : hidden_fields(*item.kind)) {
     const JsonBody& value = member_at(given, path);
-    if (value.is_null() || (value.is_string() && std::ranges::count(item.kind->secrets, path) == 0)) continue;
     const std::string name(path);
+    const bool is_written_out = value.is_string() || (item.has_values && value_reference(value) != nullptr);
+    if (value.is_null() || item.secret_files.contains(name) ||
+        (is_written_out && std::ranges::count(item.kind->secrets, path) == 0))
+      continue;
     if (value.size() != 1 || !member_of(value, "file").is_string())
       return item.error('"' + name + R"(" is a secret: put it into a file, and write { file = "NAME" })");
     item.secret_files[name] = string_of(value, "file");
@@ -136,26 +142,76 @@ Status check_statement(const toml::node& node, const SetupItem& item) {
   return error_in_line(static_cast<uint64_t>(line), message);
 }
 
-Result<SetupItem> read_setup_item(const SetupKind& kind, const toml::table& table) {
+Status check_body(SetupItem& item, const JsonBody& given) {
+  const SetupKind& kind = *item.kind;
+  std::vector<Field> fields = kind.fields;
+  std::erase_if(fields, [&kind](const Field& one) { return std::ranges::count(kind.actions, one.name) > 0; });
+  TRY(JsonBody body, checked_settings(std::move(fields), given, item));
+  item.body = std::make_shared<const JsonBody>(std::move(body));
+  return {};
+}
+
+// Without [values], { value = "x" } is a map with one key, as it was before files had values.
+Status find_value_references(const JsonBody& given, SetupItem& item, SetupValues& values) {
+  for (const auto& member : given.items()) {
+    std::set<std::string> names;
+    add_value_references(member.value(), names);
+    if (names.empty()) continue;
+    if (member.key() == "cql" || member.key() == "grants")
+      return item.error('"' + member.key() + "\" is CQL, which cannot take a value: sign a file for each variant");
+    item.has_values = true;
+    values.used.merge(names);
+  }
+  return {};
+}
+
+Result<SetupItem> read_setup_item(const SetupKind& kind, const toml::table& table, std::optional<SetupValues>& values) {
   SetupItem item{.kind = &kind, .line = table.source().begin.line};
   TRY(JsonBody given, json_of_toml(table, "", item, 0));
   for (const Field& head : kSetupHeadMembers)
     if (given.contains(std::string(head.name)) && std::ranges::count(kind.fields, head.name, &Field::name) == 0)
       return item.error('"' + std::string(head.name) + "\" applies to the whole file: move it above the first section");
+  if (values) TRY_STATUS(find_value_references(given, item, *values));
   TRY_STATUS(take_references(given, item));
-  std::vector<Field> fields = kind.fields;
-  std::erase_if(fields, [&kind](const Field& one) { return std::ranges::count(kind.actions, one.name) > 0; });
-  TRY(JsonBody body, checked_settings(std::move(fields), given, item));
-  item.body = std::make_shared<const JsonBody>(std::move(body));
-  if (const toml::node* statement = table.get("cql")) TRY_STATUS(check_statement(*statement, item));
+  if (item.has_values)
+    item.body = std::make_shared<const JsonBody>(std::move(given));
+  else
+    TRY_STATUS(check_body(item, given));
+  if (const toml::node* statement = table.get("cql"); statement != nullptr && statement->is_string())
+    TRY_STATUS(check_statement(*statement, item));
   return item;
 }
 
-Status read_setup_section(const std::string& name, const toml::node& node, SetupFile& file) {
+Status read_value(std::string_view name, const toml::node& node, SetupValues::Table& table) {
+  SetupItem scratch;
+  TRY(JsonBody json, json_of_toml(node, "", scratch, 1));
+  table.values[std::string(name)] = {std::make_shared<const JsonBody>(std::move(json)), node.source().begin.line};
+  return {};
+}
+
+// A table under [values] belongs to a site, unless a field refers to its name.
+Status read_values(const toml::node& node, SetupValues& values) {
+  const toml::table* const all = node.as_table();
+  if (all == nullptr) return error_in_line(node.source().begin.line, "begin the values with the line [values]");
+  for (const auto& [key, one] : *all) {
+    const std::string name(key.str());
+    if (!one.is_table() || values.used.contains(name)) {
+      TRY_STATUS(read_value(name, one, values.defaults));
+      continue;
+    }
+    SetupValues::Table& table = (name.ends_with('*') ? values.patterns : values.sites)[name];
+    table.line = one.source().begin.line;
+    for (const auto& [value_name, value] : *one.as_table()) TRY_STATUS(read_value(value_name.str(), value, table));
+  }
+  return check_setup_values(values);
+}
+
+Status read_setup_section(const std::string& name, const toml::node& node, SetupTemplate& read) {
+  SetupFile& file = read.file;
   const uint32_t line = node.source().begin.line;
   const auto kind = std::ranges::find(setup_kinds(), std::string_view(name), &SetupKind::section);
   if (kind == setup_kinds().end()) {
-    std::vector<std::string> known;
+    std::vector<std::string> known{"values"};
     for (const SetupKind& one : setup_kinds()) known.emplace_back(one.section);
     for (const Field& one : kSetupHeadMembers) known.emplace_back(one.name);
     const std::string shown = name.substr(0, 40), meant = nearest(shown, known);
@@ -165,7 +221,7 @@ Status read_setup_section(const std::string& name, const toml::node& node, Setup
   }
   if (!node.is_array_of_tables()) return error_in_line(line, "begin each " + name + " with the line [[" + name + "]]");
   for (const toml::node& one : *node.as_array()) {
-    TRY(SetupItem item, read_setup_item(*kind, *one.as_table()));
+    TRY(SetupItem item, read_setup_item(*kind, *one.as_table(), read.values));
     if (file.items.size() == kSetupItemsMax) return item.error("the file has too many sections: split it");
     file.items.push_back(std::move(item));
   }
@@ -208,7 +264,7 @@ std::set<std::string> SetupFile::secret_files() const {
   return names;
 }
 
-Result<SetupFile> read_setup_file(std::string_view utf8) {
+Result<SetupTemplate> read_setup_template(std::string_view utf8) {
   if (utf8.size() > setup::kFileBytesMax) return error_in_line(1, "a setup file can have at most 512 KiB: split it");
   if (const size_t valid = valid_utf8_prefix(utf8); valid < utf8.size())
     return error_in_line(line_at(utf8, valid), "this is not valid text: save the file as UTF-8");
@@ -218,13 +274,17 @@ Result<SetupFile> read_setup_file(std::string_view utf8) {
     return error_in_line(parsed.error().source().begin.line,
                          "this is not valid TOML, which needs straight quotes and ordinary spaces. " +
                              std::string(parsed.error().description()));
-  SetupFile file;
+  SetupTemplate read;
+  SetupFile& file = read.file;
+  const toml::node* const values = parsed.table().get("values");
+  if (values != nullptr) read.values.emplace();
   SetupItem head{.line = 1};
   JsonBody given = JsonBody::object();
   for (const auto& [key, node] : parsed.table()) {
     const std::string name(key.str());
+    if (name == "values") continue;
     if (std::ranges::count(kSetupHeadMembers, key.str(), &Field::name) == 0) {
-      TRY_STATUS(read_setup_section(name, node, file));
+      TRY_STATUS(read_setup_section(name, node, read));
       continue;
     }
     TRY(given[name], json_of_toml(node, name, head, 0));
@@ -242,7 +302,42 @@ Result<SetupFile> read_setup_file(std::string_view utf8) {
   }
   if (file.hub_addresses.size() > kSetupHubAddressesMax)
     return head.error("\"hub.addresses\" can have at most 16 addresses: remove some");
-  return file;
+  if (read.values) TRY_STATUS(read_values(*values, *read.values));
+  return read;
+}
+
+Result<SetupItem> item_for_site(const SetupItem& item, const SetupValues& values, std::string_view site) {
+  const std::string whose = site.empty() ? "" : " for the site " + std::string(site);
+  SetupItem own = item;
+  own.has_values = false;
+  JsonBody given = *item.body;
+  for (const auto& member : given.items()) {
+    std::set<std::string> names;
+    add_value_references(member.value(), names);
+    for (const std::string& name : names)
+      if (values.find(name, site) == nullptr)
+        return item.error(
+            '"' + member.key() + "\" needs the value " + name + ", which [values] lacks" + whose +
+            (site.empty() ? ": give it a default, or name a site with --site" : ": add it, or a default"));
+    put_values(member.value(), member.key(), values, site, own.lines);
+  }
+  Status checked = take_references(given, own);
+  if (checked) checked = check_body(own, given);
+  if (!checked) return invalid(checked.error().detail + (site.empty() ? "" : " (with the values" + whose + ")"));
+  return own;
+}
+
+Result<SetupFile> file_for_site(SetupTemplate read, std::string_view site) {
+  for (SetupItem& item : read.file.items) {
+    if (!item.has_values || !read.values) continue;
+    TRY(item, item_for_site(item, *read.values, site));
+  }
+  return std::move(read.file);
+}
+
+Result<SetupFile> read_setup_file(std::string_view utf8, std::string_view site) {
+  TRY(SetupTemplate read, read_setup_template(utf8));
+  return file_for_site(std::move(read), site);
 }
 
 bool is_secret_file_name(std::string_view name) {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 
 #include "core/features/setup/schema_text.h"
 #include "net/admin/setup/setup_kind.h"
+#include "net/admin/setup/setup_values.h"
 
 namespace ringlet::http {
 
@@ -30,6 +32,7 @@ struct SetupItem {
   std::map<std::string, std::string> secret_files;  // by field
   uint32_t line = 0;
   std::map<std::string, uint32_t> lines;  // by field
+  bool has_values = false;  // in a SetupTemplate, its body then has references to values and is not checked yet
 
   // Errc::invalid, with the line of the field that the message names in double quotes, or else the item's.
   std::unexpected<Error> error(const std::string& message) const;
@@ -47,7 +50,17 @@ struct SetupFile {
   std::set<std::string> secret_files() const;
 };
 
-Result<SetupFile> read_setup_file(std::string_view utf8);
+// A file before a site's values are put in. Its secret files are the same for all sites.
+struct SetupTemplate {
+  SetupFile file;
+  std::optional<SetupValues> values;  // none: the file has no [values]
+};
+
+Result<SetupTemplate> read_setup_template(std::string_view utf8);
+// Without a site, the defaults apply.
+Result<SetupItem> item_for_site(const SetupItem& item, const SetupValues& values, std::string_view site);
+Result<SetupFile> file_for_site(SetupTemplate read, std::string_view site);
+Result<SetupFile> read_setup_file(std::string_view utf8, std::string_view site = {});
 bool is_secret_file_name(std::string_view name);
 setup::Definition definition_of(const SetupItem& item);  // REQUIRES: its section has the field `cql`
 

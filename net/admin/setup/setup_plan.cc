@@ -8,6 +8,7 @@
 
 #include "core/base/json.h"
 #include "core/base/utf8.h"
+#include "core/features/ingest/mqtt/mqtt_rule.h"
 #include "core/features/setup/schema_match.h"
 #include "net/admin/json_body.h"
 #include "net/admin/mqtt_rule_warnings.h"
@@ -61,10 +62,6 @@ Status check_rollup_sources(const SetupPlanner& planner, const Schema& before) {
                          ": remove the option cdc from this statement");
   }
   return {};
-}
-
-Fact rule_fact(const SetupKind& kind, const JsonBody& listed) {
-  return fact_of({title_of(kind, listed), member_of(listed, "id").dump()});
 }
 
 JsonBody rule_titled(const SetupKind& kind, const JsonBody& rules, const std::string& title) {
@@ -179,9 +176,27 @@ Status plan_rules_of(SetupPlanner& planner, const SetupKind& kind) {
   return {};
 }
 
-Status prune_rules_of(SetupPlanner& planner, const SetupKind& kind) {
+// A broker keeps nothing for a filter that nobody subscribes to. So an MQTT rule stays on trial while a new one is to take its table over.
+bool is_outgoing(const SetupPlanner& planner, const CatalogState& before, const JsonBody& listed) {
+  const auto former = ingest::find_rule(planner.draft.entries(), string_of(listed, "filter"));
+  if (!former || !planner.order.keeps_replaced_rules) return false;
+  bool has_successor = false;
+  for (const ingest::MqttRule& rule : ingest::rules_in(planner.draft.entries())) {
+    if (!planner.plan.titles.contains("mqtt_rule " + rule.filter) || ingest::find_rule(*before.entries, rule.filter))
+      continue;
+    if (ingest::filters_overlap(rule.filter, former->filter)) return false;  // it could take the new rule's messages
+    has_successor |= rule.target() == former->target();
+  }
+  return has_successor;
+}
+
+Status prune_rules_of(SetupPlanner& planner, const SetupKind& kind, const CatalogState& before) {
   for (const JsonBody& rule : kind.list(planner.draft.state())) {
     if (!planner.prunes(rule_fact(kind, rule))) continue;
+    if (kind.section == "mqtt_rule" && is_outgoing(planner, before, rule)) {
+      planner.plan.outgoing.insert(string_of(rule, "filter"));
+      continue;
+    }
     if (const Status removed = kind.remove(planner.draft, rule); !removed)
       return invalid(printable("cannot prune " + title_of(kind, rule) + ": " + removed.error().detail));
     planner.report("remove", title_of(kind, rule));
@@ -211,6 +226,14 @@ void need_schema_consents(SetupPlanner& planner, const Schema& before) {
     planner.need(risk.consent, std::max(1U, has_changed ? of_table : planner.lines["keyspace " + risk.keyspace]),
                  risk.what);
   }
+}
+
+// Revisions count for each signing key, so those of an earlier key come before the first one of this key.
+void restart_hub_revisions(SetupPlanner& planner) {
+  const uint64_t earlier = planner.order.file.revision - 1;
+  planner.record.hub.revision = std::min(planner.record.hub.revision, earlier);
+  for (Revocation& one : planner.revocations)
+    if (one.author == SetupAuthor::hub) one.revision = std::min(one.revision, earlier);
 }
 
 // The record forgets what no longer exists, so it grows only with the catalog.
@@ -257,6 +280,7 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
   SetupPlanner planner{order, setup::Draft(state, surroundings)};
   TRY(planner.record, setup::record_in(*state.entries));
   TRY(planner.revocations, revocations_in(*state.entries));
+  if (order.is_first_of_key) restart_hub_revisions(planner);
   if (order.author == SetupAuthor::file && file.revision != 0 && file.revision < planner.author().revision)
     return SetupItem{.line = file.revision_line}.error(
         "revision " + std::to_string(planner.author().revision) +
@@ -273,7 +297,7 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
   for (const SetupItem* item : postponed) TRY_STATUS(plan_statement(planner, *item, nullptr));
   TRY_STATUS(plan_access(planner));
   for (const SetupKind& kind : std::views::reverse(setup_kinds()))
-    if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind));
+    if (kind.remove != nullptr) TRY_STATUS(prune_rules_of(planner, kind, state));
   TRY_STATUS(check_rollup_sources(planner, *state.schema));
   TRY_STATUS(review_rules(planner, state));
   for (const std::string& note : mqtt_removal_warnings(state, planner.draft.state()))
@@ -283,6 +307,7 @@ Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,
 
   planner.plan.command = {state.schema->version, planner.draft.changes()};
   planner.plan.after = planner.draft.state();
+  planner.plan.stated = std::move(planner.stated);
   Bytes encoded;
   ByteWriter out(encoded);
   encode_command(planner.plan.command, out);

@@ -7,13 +7,16 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/catalog/logins/revocations.h"
+#include "core/features/setup/applier.h"
 #include "net/admin/setup/setup_file.h"
 
 namespace ringlet::http {
@@ -25,6 +28,9 @@ struct SetupOrder {
   bool by_token = false;                              // the caller has logged in with an API token
   std::optional<uint64_t> text;                       // the hash of a file that a node applies by itself
   std::map<std::string, std::string> passwords = {};  // hashed, by role: the stored hash if the password is unchanged
+  // Of a hub's setup:
+  bool is_first_of_key = false, keeps_replaced_rules = false;
+  std::function<Bytes(const setup::Change&)> trial = {};
 };
 
 struct SetupPlan {
@@ -37,6 +43,9 @@ struct SetupPlan {
   CatalogState after;
   std::vector<std::string> changes, notes, missing_consents;
   std::vector<Rule> rules;
+  std::set<std::string> titles;    // of the file's items
+  std::set<Fact> stated;           // by the file
+  std::set<std::string> outgoing;  // see setup::Change
 };
 
 Result<SetupPlan> plan_setup(const SetupOrder& order, const CatalogState& state,

@@ -23,17 +23,20 @@ RouteSpec apply_setup_spec() {
       .field("file", field::string.required().unlogged(), "The file's text.")
       .field("secrets", field::string.map().secret(),
              "The contents of its secret files, by name. For a backup's key, the value of `store.key` instead.")
+      .field("site", field::string,
+             "The site whose [values](setup.md#give-each-site-its-own-values) apply. Default: this one.")
       .field("dry_run", field::boolean, "Only report the differences.")
       .field("prune", field::boolean, "Remove the rules that an earlier file created and this one leaves out.")
       .example(R"({"file": "[[alert]]\nname = \"health\"\nkind = \"health\"", "dry_run": true})")
       .returns("Three lists of texts: `changes`, `notes` and, after a dry run, `missing_consents`.");
 }
 
-Result<SetupOrder> read_setup_order(const Request& request, bool& is_dry_run) {
+Result<SetupOrder> read_setup_order(const Request& request, const std::string& own_site, bool& is_dry_run) {
   JsonBody body, query;
   TRY_STATUS(check_input(apply_setup_spec(), request, body, query));
   SetupOrder order;
-  TRY(order.file, read_setup_file(string_of(body, "file")));
+  const std::string site = string_of(body, "site");
+  TRY(order.file, read_setup_file(string_of(body, "file"), site.empty() ? own_site : site));
   order.file.prunes |= is_set(body, "prune");
   for (const auto& secret : member_of(body, "secrets").items())
     order.secrets[secret.key()] = secret.value().get<std::string>();
@@ -58,7 +61,7 @@ Task<Response> answer_setup(Node& node, const Call& call, const Identity& who) {
     is_last = *ended;
   }
   bool is_dry_run = false;
-  const auto read = [&] { return read_setup_order(request, is_dry_run); };
+  const auto read = [&, site = service->site()] { return read_setup_order(request, site, is_dry_run); };
   Result<SetupOrder> order = co_await run_on(node.env().asked, read);
   if (!order) co_return refuse(order.error());
   order->by_token = who.by_token;

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/base/limits.h"
@@ -11,7 +13,9 @@
 #include "core/catalog/logins/password_hash.h"
 #include "core/data/keyspace_retention.h"
 #include "core/env/run_on.h"
+#include "core/features/fleet/sites/hub_client.h"
 #include "core/features/health/telemetry.h"
+#include "core/features/ingest/service/mqtt_sources.h"
 #include "core/node/client_events.h"
 #include "core/node/node.h"
 #include "core/node/schema_events.h"
@@ -21,6 +25,7 @@
 #include "net/admin/json_body.h"
 #include "net/admin/setup/hub_limits.h"
 #include "net/admin/setup/setup_export.h"
+#include "net/admin/setup/way_back.h"
 
 namespace ringlet::http {
 namespace {
@@ -77,9 +82,12 @@ std::unexpected<Error> rule_error(const SetupOrder& order, const SetupPlan::Rule
   return rule.item->error(title_of(*rule.item->kind, *rule.body) + ": " + hide_secrets(error.detail, order.secrets));
 }
 
-Result<SetupOrder> order_from(const std::string& text, const SetupSources::ReadSecrets& read_secrets) {
+Result<SetupOrder> order_from(const std::string& text, const std::string& site,
+                              const SetupSources::ReadSecrets& read_secrets) {
   SetupOrder order;
-  TRY(order.file, read_setup_file(text));
+  TRY(SetupTemplate read, read_setup_template(text));
+  order.text = read.values ? fact_of({text, site}) : fact_of({text});
+  TRY(order.file, file_for_site(std::move(read), site));
   if (!read_secrets) return order;
   TRY(order.secrets, read_secrets(order.file));
   return order;
@@ -95,7 +103,31 @@ SetupService::SetupService(Node& node, SetupSources sources)
 
 std::string SetupService::exported() const { return export_setup(settings_in(node_.catalog())); }
 
+std::string SetupService::site() const {
+  const auto* const client = node_.find_service<fleet::HubClient>();
+  return client == nullptr ? "" : client->site();
+}
+
+std::vector<std::string> SetupService::differences() {
+  const CatalogState state = settings_in(node_.catalog());
+  if (state.schema != compared_.schema || state.entries != compared_.entries)
+    differences_ = differences_from_stated(state);
+  compared_ = state;
+  return differences_;
+}
+
 Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const CatalogState& state) {
+  const Planning planning = [&](const CatalogState& before, const setup::Surroundings& around) -> Result<SetupPlan> {
+    TRY(SetupPlan planned, plan_setup(order, before, around));
+    if (order.author != SetupAuthor::hub) return planned;
+    if (!sources_.is_hub_admin) TRY_STATUS(check_hub_limits(order.file, before, planned.after));
+    TRY_STATUS(plan_hub_records(order, before, around, planned));
+    return planned;
+  };
+  co_return co_await plan_with(state, planning);
+}
+
+Task<Result<SetupPlan>> SetupService::plan_with(const CatalogState& state, const Planning& planning) {
   Env& env = node_.env();
   if (!rng_) rng_ = env.rng.stream("setup files");
   DataCenters centers;
@@ -104,7 +136,7 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
       if (!member.is_witness()) ++centers[member.data_center];
   if (centers.empty()) centers[node_.info().data_center] = 1;
   Stamps stamps(env.clock, ShardId{0}, 1);  // only for the IDs of new tables
-  const SchemaPlanning planning{"", std::move(centers), stamps, *rng_};
+  const SchemaPlanning of_schema{"", std::move(centers), stamps, *rng_};
   const OriginsRef origins = origins_in(node_.processor(ShardId{0}));
   std::map<TableId, Timestamp> horizons;
   for (const auto& [name, keyspace] : state.schema->keyspaces)
@@ -112,10 +144,7 @@ Task<Result<SetupPlan>> SetupService::plan(const SetupOrder& order, const Catalo
       horizons[table->id] = node_.shards()[ShardId{0}].horizons.current->of(table->id);
   const auto work = [&]() -> Result<SetupPlan> {
     TRY(const DiskSpace disk, env.disk.space());
-    TRY(SetupPlan planned, plan_setup(order, state, {planning, env.clock.wall(), disk.total_bytes, origins, horizons}));
-    if (order.author == SetupAuthor::hub && !sources_.is_hub_admin)
-      TRY_STATUS(check_hub_limits(order.file, state, planned.after));
-    return planned;
+    return planning(state, {of_schema, env.clock.wall(), disk.total_bytes, origins, horizons});
   };
   co_return co_await run_on(env.asked, work);
 }
@@ -130,6 +159,25 @@ Task<Status> SetupService::prepare(const SetupOrder& order, const SetupPlan& pla
     notes.push_back(rule_error(order, rule, probed.error()).error().detail);
   }
   co_return co_await snapshot_expiring(node_, before, *plan.after.schema, notes);
+}
+
+void SetupService::announce(const Schema& before, const Schema& after, const std::vector<std::string>& changes) {
+  for (const SchemaChange& event : schema_events(before, after)) node_.client_events().announce(event);
+  if (before.access != after.access) node_.client_events().announce_access_change();
+  for (const std::string& change : changes) node_.env().log.info("setup", printable(change));
+}
+
+// For the end of a trial, whose caller tries again after a conflict.
+Task<Result<SetupPlan>> SetupService::commit_plan(Planning planning) {
+  const CatalogState state = settings_in(node_.catalog());
+  CO_TRY(SetupPlan planned, co_await plan_with(state, planning));
+  if (planned.command.changes.empty()) co_return planned;
+  CO_TRY(const SchemaRef after, co_await node_.catalog().propose(std::move(planned.command)));
+  announce(*state.schema, *after, planned.changes);
+  for (const SetupPlan::Rule& rule : planned.rules)
+    if (rule.item->kind->follow_up != nullptr && !task().is_stopping())
+      std::ignore = co_await rule.item->kind->follow_up(node_, *rule.body);
+  co_return planned;
 }
 
 // REQUIRES: turn_ is held.
@@ -148,9 +196,7 @@ Task<Result<SetupPlan>> SetupService::commit(SetupOrder& order, bool is_dry_run)
     const Result<SchemaRef> after = co_await node_.catalog().propose(std::move(planned.command));
     if (!after && after.error().code == Errc::schema_conflict) continue;
     if (!after) co_return fail(after.error());
-    for (const SchemaChange& event : schema_events(*state.schema, **after)) node_.client_events().announce(event);
-    if (state.schema->access != (*after)->access) node_.client_events().announce_access_change();
-    for (const std::string& change : planned.changes) node_.env().log.info("setup", change);
+    announce(*state.schema, **after, planned.changes);
     planned.notes.insert(planned.notes.end(), notes.begin(), notes.end());
     co_return planned;
   }
@@ -177,11 +223,36 @@ Task<Result<SetupReport>> SetupService::apply(SetupOrder order, bool is_dry_run)
   co_return SetupReport{std::move(done->changes), std::move(done->notes), std::move(done->missing_consents)};
 }
 
-Task<Result<setup::Outcome>> SetupService::apply_from_hub(std::string text, uint64_t revision) {
-  const auto read = [&] { return order_from(text, sources_.read_hub_secrets); };
+Task<Result<std::vector<std::string>>> SetupService::go_back(std::vector<SetEntry> entries) {
+  std::set<std::string> queued;
+  if (const auto* const sources = node_.find_service<ingest::MqttSources>())
+    for (const ingest::SourceOverview& one : sources->overview())
+      if (!one.source.session.filters.empty() && (!one.status.is_subscribed || !one.status.error.empty()))
+        queued.insert(one.source.name);
+  Planning planning = [&](const CatalogState& state, const setup::Surroundings& around) {
+    return plan_going_back(state, around, queued, entries);
+  };
+  CO_TRY(SetupPlan planned, co_await commit_plan(std::move(planning)));
+  co_return std::move(planned.notes);
+}
+
+Task<Status> SetupService::go_on(bool ends_trial) {
+  Planning planning = [ends_trial](const CatalogState& state, const setup::Surroundings& around) {
+    return plan_going_on(state, around, ends_trial);
+  };
+  CO_TRY_STATUS(co_await commit_plan(std::move(planning)));
+  co_return Status{};
+}
+
+Task<Result<setup::Outcome>> SetupService::apply_from_hub(setup::HubSetup setup) {
+  const auto read = [&] { return order_from(setup.text, setup.site, sources_.read_hub_secrets); };
   CO_TRY(SetupOrder order, co_await run_on(node_.env().asked, read));
   order.author = SetupAuthor::hub;
-  order.file.revision = revision;
+  order.text.reset();
+  order.file.revision = setup.revision;
+  order.is_first_of_key = setup.is_first_of_key;
+  order.keeps_replaced_rules = setup.trial && node_.is_alone();  // a ring's trial does not watch single rules
+  order.trial = std::move(setup.trial);
   auto addresses = order.file.hub_addresses;
   CO_TRY(SetupReport report, co_await apply(std::move(order)));
   co_return setup::Outcome{std::move(report.changes), std::move(report.notes), std::move(addresses)};
@@ -213,11 +284,9 @@ Task<void> SetupService::run() {
 
 Task<Status> SetupService::apply_own_file() {
   Env& env = node_.env();
-  const auto read = [this]() -> Result<SetupOrder> {
+  const auto read = [this, name = site()]() -> Result<SetupOrder> {
     TRY(const std::string text, sources_.read_file());
-    TRY(SetupOrder order, order_from(text, sources_.read_secrets));
-    order.text = fact_of({text});
-    return order;
+    return order_from(text, name, sources_.read_secrets);
   };
   CO_TRY(SetupOrder order, co_await run_on(env.asked, read));
   setup::Content content{*order.text};

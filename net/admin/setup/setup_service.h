@@ -38,7 +38,11 @@ class SetupService final : public PeriodicService, public setup::Applier {
   SetupService(Node& node, SetupSources sources);
 
   Task<Result<SetupReport>> apply(SetupOrder order, bool is_dry_run = false);
-  Task<Result<setup::Outcome>> apply_from_hub(std::string text, uint64_t revision) override;
+  Task<Result<setup::Outcome>> apply_from_hub(setup::HubSetup setup) override;
+  Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> entries) override;
+  Task<Status> go_on(bool ends_trial) override;
+  std::vector<std::string> differences() override;
+  std::string site() const;  // this node's name at its hub, or empty
   std::string exported() const override;
   std::string problem() const override { return problem_; }
 
@@ -50,6 +54,10 @@ class SetupService final : public PeriodicService, public setup::Applier {
   Task<Status> apply_own_file();
   Task<Result<SetupPlan>> commit(SetupOrder& order, bool is_dry_run);
   Task<Result<SetupPlan>> plan(const SetupOrder& order, const CatalogState& state);
+  using Planning = std::function<Result<SetupPlan>(const CatalogState&, const setup::Surroundings&)>;
+  Task<Result<SetupPlan>> plan_with(const CatalogState& state, const Planning& planning);
+  Task<Result<SetupPlan>> commit_plan(Planning planning);
+  void announce(const Schema& before, const Schema& after, const std::vector<std::string>& changes);
   Task<Status> prepare(const SetupOrder& order, const SetupPlan& plan, const Schema& before,
                        std::vector<std::string>& notes);
   void end_first_attempt();
@@ -66,6 +74,9 @@ class SetupService final : public PeriodicService, public setup::Applier {
   Instant retry_at_{};
   Duration retry_pause_{};
   std::string problem_;
+
+  CatalogState compared_;  // with the hub's last setup, which gave differences_
+  std::vector<std::string> differences_;
 };
 
 SetupService& add_setup(Node& node, SetupSources sources);  // to a data node, after its features

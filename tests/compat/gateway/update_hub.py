@@ -29,8 +29,8 @@ class UpdateHub(Node):
         return json.loads(done(self.run("rollout", "--json")).out)["rollouts"][0]
 
     def deliver(self, update: pathlib.Path, gateways: list[Gateway]) -> dict[str, Any]:
-        """Offers the update, and returns the site's outcome. Only the first report is requested, to save a quarter of an hour."""
-        done(self.run("rollout", "offer", update, "--share", 100))
+        """Offers the update, and returns the site's outcome. Reports are requested only for the offer and the trial, to save half an hour."""
+        done(self.run("rollout", "offer", update, "--share", 100, "--trial", "1s"))
 
         def has_offer() -> bool:
             for gateway in gateways:
@@ -40,6 +40,8 @@ class UpdateHub(Node):
         def outcome() -> dict[str, Any] | None:
             time.sleep(2)
             site = self.rollout()["sites"][0]
+            if site["on_trial"]:
+                has_offer()  # a trial ends with a report
             return site if site["state"] in ("done", "rejected", "failed") else None
 
         until("the site has the offer", has_offer, WAIT_SECONDS)

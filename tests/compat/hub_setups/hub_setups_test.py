@@ -13,7 +13,8 @@ from typing import Any
 from answers import until
 from free_port import free_port
 from hub_kit import Server, basic, start_hub
-from suite import Folder, Outcome, done, refused, ringlet, run_all, test
+from stores import STORES_SETUP, Store, closed_port, publishing
+from suite import Folder, Outcome, Skip, done, refused, ringlet, run_all, test
 
 SITES = int(os.environ.get("RINGLET_SETUP_SITES", "3"))
 SECRET = "a-secret-in-the-path"
@@ -49,6 +50,10 @@ class Site(Server):
         return False
 
 
+class EarlierSite(Site):
+    binary = os.environ.get("RINGLET_0_4")
+
+
 class Fleet:
     def __init__(self, stack: contextlib.ExitStack, folder: Path) -> None:
         self.stack, self.folder, self.hub = stack, folder, start_hub(stack, folder)
@@ -64,8 +69,8 @@ class Fleet:
     def cql(self, statement: str) -> Outcome:
         return ringlet("cql", "--port", self.hub.port, "--json", "-e", statement, *self.login)
 
-    def join(self, name: str, *flags: object) -> Server:
-        site = Site(self.stack, self.folder / f"{name}-{free_port()}", "--memory", "64M", "--shards", 1, *flags)
+    def join(self, name: str, *flags: object, kind: type[Site] = Site) -> Server:
+        site = kind(self.stack, self.folder / f"{name}-{free_port()}", "--memory", "64M", "--shards", 1, *flags)
         site.api("hub", action="join", token=self.hub.invite(name, replace=True), report_seconds=1, every_seconds=0)
         return site
 
@@ -225,6 +230,106 @@ def replaced_box() -> None:
         assert fleet.column("lost_rows") == [0]
 
 
+@test
+def replaced_key() -> None:
+    """The offline key replaces a stolen key that has used the last revision, and that key never returns"""
+    with new_fleet() as fleet:
+        folder = fleet.folder
+        public = {name: done(ringlet("rollout", "key", folder / name)).out for name in ("key", "offline", "new")}
+        site = fleet.join("site", *fleet.consent, "--hub-offline-key", public["offline"].strip())
+        done(fleet.offer(fleet.sign("", 2**53 - 1)))
+        fleet.wait_for_revision(2**53 - 1, 1)
+
+        def offer(key: str, endorser: str, revision: int) -> str:
+            (folder / "public").write_text(public[key], encoding="utf-16")
+            (folder / "empty.toml").write_text("")
+            endorsement, common = folder / f"endorsed{revision}", ("--sites", "*", "--revision", revision)
+            made = ringlet("rollout", "endorse", folder / "public", "--signing-key", folder / endorser, *common, "--out", endorsement, "--json")
+            done(ringlet("rollout", "sign", folder / "empty.toml", "--signing-key", folder / key, "--endorsement", endorsement, *common,
+                         "--out", folder / "signed"))
+            done(fleet.offer(folder / "signed"))
+            return str(json.loads(done(made).out)["key"])
+
+        offer("new", "key", 1)
+        fleet.wait_for_error("not endorsed by this site's offline key")
+        fingerprint = offer("new", "offline", 2)
+        fleet.wait_for_revision(2, 1)
+        assert fleet.column("setup_key") == [fingerprint] and fleet.column("has_offline_key") == [True]
+        kill(site)
+        site.start()
+        offer("key", "offline", 3)
+        fleet.wait_for_error("never returns")
+        done(fleet.ask("rollout", "remove"))
+        done(fleet.offer(fleet.sign("", 4)))
+        fleet.wait_for_error("not signed with the key")
+
+
+def differing_stores() -> None:
+    """Stores with their own brokers, limits and recipients get one file, and a wrong address and a wrong filter stop at the first, without a loss"""
+    with new_fleet() as fleet:
+        stores = [Store(fleet.stack, fleet.folder, n, fleet.join(f"site{n}", *fleet.consent)) for n in range(SITES)]
+        nowhere = closed_port(fleet.stack)
+
+        def text(topic: str = "cold", port: int = 0) -> str:
+            return STORES_SETUP.replace("TOPIC", topic).replace("MAIL", str(nowhere)) + "".join(store.values(port) for store in stores)
+
+        def rollout() -> dict[str, Any]:
+            return dict(fleet.hub.api("rollouts")["rollouts"][0])
+
+        def expect_return(revision: int, content: str, reason: str) -> None:
+            done(fleet.offer(fleet.sign(content, revision)))
+            stopped = until("the rollout stops", lambda: rollout()["stopped"], 120)
+            assert f"went back from revision {revision}" in stopped and reason in stopped, stopped
+            assert stopped in done(fleet.ask("rollout")).out
+            assert [rollout()["counts"][state] for state in ("failed", "installing", "done")] == [1, 0, 0]
+            fleet.wait_for_revision(1, SITES)
+
+        done(fleet.offer(fleet.sign(text(), 1)))
+        until("all have passed", lambda: rollout()["counts"]["done"] == SITES, 300)
+        for store in stores:
+            store.check_settings()
+        with publishing(stores):
+            until("readings flow", lambda: all(store.stored() >= 5 for store in stores))
+            expect_return(2, text(port=nowhere), "mqtt_source_failing")
+            expect_return(3, text(topic="clod"), "the MQTT rule clod/{unit} has stored no reading")
+        for store in stores:
+            store.check_settings()
+            store.wait_for_all_readings()
+        until("all sites are well", lambda: set(fleet.column("state")) == {"ok"} and not any(fleet.column("setup_differences")))
+
+        port = stores[0].site.http_port
+        done(ringlet("alert", "set", "warm", "--above", 99, "--http-port", port))
+        done(ringlet("mqtt", "source", "pause", "store", "--http-port", port))
+        for words in ("site0 differs from its setup: alert warm was changed\n", "site0 reports mqtt_source_paused"):
+            until(words, lambda words=words: words in done(fleet.ask("site", "list")).out)
+        shown = done(ringlet("setup", "apply", fleet.folder / "setup.toml", "--dry-run", "--site", "site1", "--http-port", port)).out
+        assert "value limit = 11 " in shown and "limit 99.0 -> 11.0" in shown, shown
+
+
+def earlier_release() -> None:
+    """The hub says why a site of 0.4.0 takes no values and halts when a setup breaks it, and a hub of 0.4.0 passes values on"""
+    if not EarlierSite.binary:
+        raise Skip("the binary of 0.4.0 is missing")
+    valued = '[[alert]]\nname = "a"\nkind = "health"\nevery_seconds = { value = "every" }\n[values.site]\nevery = 77\n'
+    with new_fleet() as fleet:
+        old = fleet.join("site-old", *fleet.consent, kind=EarlierSite)
+        done(fleet.offer(fleet.sign(valued, 1)))
+        fleet.wait_for_error("rejects a setup with [values]")
+        until("the rollout says so too", lambda: "upgrade the site" in done(fleet.ask("rollout")).out)
+        site = fleet.join("site", *fleet.consent)
+        fleet.wait_for_revision(1, 1)
+        broken = f'[[mqtt_rule]]\nfilter = "a"\nkeyspace = "plant"\n[[mqtt_source]]\nname = "s"\nurl = "mqtt://127.0.0.1:{closed_port(fleet.stack)}"'
+        done(fleet.ask("rollout", "add", fleet.sign(broken, 2), "--sites", "site-old", "--trial", "1h"))
+        until("the rollout stops", lambda: "site-old has not gone back, although it reports mqtt_source_failing" in done(fleet.ask("rollout")).out)
+        assert old.api("mqtt/sources")["sources"]
+
+        fleet.hub = EarlierSite(fleet.stack, fleet.folder / "old-hub", "--memory", "128M", "--admin-password-file", fleet.folder / "password")
+        site = fleet.join("site", *fleet.consent)
+        done(fleet.offer(fleet.sign(valued, 3)))
+        until("the site is done", lambda: fleet.hub.api("rollouts")["rollouts"][0]["counts"]["done"] == 1)
+        assert site.api("alerts")["rules"][0]["every_seconds"] == 77
+
+
 def taken_over_box() -> None:
     """After a take-over from a backup too, the dead box's backlog counts as lost and its part of a window stays"""
     with new_fleet() as fleet:
@@ -300,4 +405,6 @@ if __name__ == "__main__":
     if sys.argv[1:]:  # the group fleet names these slow ones
         test(taken_over_box)
         test(owner_keeps_control)
+        test(differing_stores)
+        test(earlier_release)
     run_all()

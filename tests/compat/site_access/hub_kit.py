@@ -35,6 +35,8 @@ def running(log: pathlib.Path, *command: object) -> Iterator[subprocess.Popen[by
 class Server:
     """It runs until `stack` closes, in the network namespace from which it is started and asked."""
 
+    binary: object = BINARY
+
     def __init__(self, stack: contextlib.ExitStack, data: pathlib.Path, *flags: object) -> None:
         self.stack, self.data, self.log = stack, data, data.with_suffix(".log")
         self.port, self.http_port, self.peer_port = free_port(), free_port(), free_port()
@@ -43,7 +45,7 @@ class Server:
         self.start()
 
     def start(self) -> None:
-        self.process = self.stack.enter_context(running(self.log, BINARY, "serve", "--data", self.data, *self.flags))
+        self.process = self.stack.enter_context(running(self.log, self.binary, "serve", "--data", self.data, *self.flags))
         until("the node is ready", self.is_ready)
 
     def is_ready(self) -> bool:

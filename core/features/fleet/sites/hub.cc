@@ -528,6 +528,7 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   auto report = from_bytes<SiteReport>(call.payload.size() <= kReportBytesMax ? call.payload : "");
   if (!report) co_return fail(Errc::invalid, "the report is malformed, or of a newer release than the hub's");
   if (!require_format(node_.catalog().format(), kManagedSitesFormat, "a site's details")) reduce_to_version_1(*report);
+  if (node_.catalog().format() < kTrialsFormat) report->setup_details.reset();
   const bool wants_time = std::exchange(report->wants_time, false);
   std::vector<ingest::LateMark> marks = std::exchange(report->late_marks, {});
   std::erase_if(marks, [&role](const ingest::LateMark& mark) {
@@ -543,9 +544,12 @@ Task<Result<Bytes>> Hub::take_report(const Call& call) {
   co_await node_.service<DeliveryRecords>().add_report(role->name, delivery_in(*report, answer));
   // An older copy of the hub may have forgotten that a rollout was stopped. One site's claim does not delay the others' updates.
   const bool awaits_review = restores().needs_review && answer.restore.id != kNeverRestored;
+  if ((report->update || report->setup) && on_report) on_report(role->name, *report);
   if (report->update && offer_update && !awaits_review)
     answer.update = co_await offer_update(role->name, *report->update);
   if (report->setup && offer_update && !awaits_review) answer.setup = co_await offer_update(role->name, *report->setup);
+  if (report->setup && report->setup_details && order_trials)
+    answer.trials = order_trials(role->name, *report->setup, answer.setup);
   if (report->allows_diagnosis)
     answer.diagnosis_request = (co_await exchange_diagnosis(node_, role->name, *report)).value_or(0);
   if (wants_time && node_.catalog().format() >= kHubTimeFormat && node_.time().is_trusted())

@@ -55,6 +55,8 @@ class Hub final : public PeriodicService {
   Task<Result<std::string>> check_can_leave();
 
   std::function<Task<UpdateOffer>(std::string site, UpdateStatus)> offer_update;
+  std::function<void(const std::string& site, const SiteReport&)> on_report;  // before its offers are made
+  std::function<TrialOrders(const std::string& site, const UpdateStatus&, const UpdateOffer&)> order_trials;
 
  private:
   Task<void> run() override;

@@ -522,6 +522,7 @@ Task<Status> HubClient::send_report(uint64_t rows_given_up) {
     reduce_to_version_1(report);
   report.wants_time =
       node_.catalog().format() >= kHubTimeFormat && node_.env().clock.now() >= std::max(details_after_, time_after_);
+  if (report.wants_time && report.setup && setup_details) report.setup_details = setup_details();
   auto& late = node_.service<ingest::LateReadings>();
   if (report.wants_time && report.diagnosis.empty()) {
     co_await late.refresh();
@@ -529,8 +530,9 @@ Task<Status> HubClient::send_report(uint64_t rows_given_up) {
   }
   Bytes message = to_bytes(report);
   Status sent = co_await exchange(settings, CallKind::report, message);
-  // A hub does not announce its release. One of 0.4.0 rejects version 3, one of 0.3.0 also version 2, and both keep the connection open.
+  // A hub does not announce its release. One of 0.4.0 rejects versions 3 and 4, one of 0.3.0 also 2, and both keep the connection open.
   if (!sent && sent.error().code == Errc::invalid && std::exchange(report.wants_time, false)) {
+    report.setup_details.reset();
     message = to_bytes(report);
     sent = co_await exchange(settings, CallKind::report, message);
     if (sent) time_after_ = node_.env().clock.now() + kOlderHubPause;
@@ -548,7 +550,7 @@ Task<Status> HubClient::send_report(uint64_t rows_given_up) {
   if (report.wants_time)
     late.hub_has(report.late_marks, report.backlog_rows == 0 ? 1000 * report.clock.raw : report.newest.raw / 1000);
   if (report.update && on_offer) on_offer(answer.update);
-  if (report.setup && on_setup_offer) on_setup_offer(answer.setup);
+  if (report.setup && on_setup_offer) on_setup_offer(answer.setup, answer.trials);
   diagnosis_request_ = report.allows_diagnosis ? answer.diagnosis_request : 0;
   if (reports_.failures > 0) co_await send_progress(report);  // only now, so that an outage costs no second attempt
   co_return co_await follow(std::move(answer));

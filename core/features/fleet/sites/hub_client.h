@@ -61,6 +61,7 @@ class HubClient final : public NodeService {
   Task<Status> move_to(std::vector<UplinkHost> hosts);
   std::string move_trouble() const;  // empty unless the site uses the addresses from before the move
   const std::string& site() const { return link_.token.site; }
+  uint64_t report_seconds() const { return link_.report_seconds; }
   bool is_joined() const;
   HubStatus status() const;
   std::string lasting_trouble() const;
@@ -68,7 +69,9 @@ class HubClient final : public NodeService {
   // Whether this is the first data node that is up. Only that one exchanges the state of updates.
   bool is_reporter() const;
   std::function<UpdateStatus()> update_status, setup_status;
-  std::function<void(UpdateOffer)> on_offer, on_setup_offer;
+  std::function<SetupDetails()> setup_details;
+  std::function<void(UpdateOffer)> on_offer;
+  std::function<void(UpdateOffer, TrialOrders)> on_setup_offer;
   std::function<std::string()> diagnose;  // empty without the owner's consent
 
  private:

@@ -86,6 +86,7 @@ bool needs_version_2(const SiteReport& report) {
 void reduce_to_version_1(SiteReport& report) {
   report.dialed.clear();
   report.setup.reset();
+  report.setup_details.reset();
   report.allows_diagnosis = false;
   for (SiteFinding& finding : report.findings) finding.cause.clear();
 }
@@ -125,6 +126,10 @@ void limit_report(SiteReport& report) {
     if (finding.cause.size() > room) finding.cause = limited_text(finding.cause, room - 3) + "...";
   }
   if (report.setup) limit_text(report.setup->detail, kUpdateDetailBytesMax);
+  if (report.setup_details) {
+    limit_text(report.setup_details->differences, kUpdateDetailBytesMax);
+    limit_text(report.setup_details->key, kCodeBytesMax);
+  }
   report.diagnosis = limited_lines(report.diagnosis, kDiagnosisBytesMax);
   limit_text(report.version, kCodeBytesMax);
   report.next_seconds = std::min(report.next_seconds, kReportSecondsMax);
@@ -155,7 +160,8 @@ void fields_of(Fields& f, HubMove& move) {
 }
 
 void fields_of(Fields& f, SiteReport& report) {
-  const uint8_t version = f.version(report.wants_time ? 3 : needs_version_2(report) ? 2 : 1, 1, 3);
+  const uint8_t without_details = report.wants_time ? 3 : needs_version_2(report) ? 2 : 1;
+  const uint8_t version = f.version(report.setup_details ? 4 : without_details, 1, 4);
   if (f.is_reading()) report.wants_time = version == 3;
   f(report.node, report.run, report.peers, report.last_answer, report.next_seconds, report.authorities,
     report.known_restore, report.version, report.newest, report.backlog_rows, report.lost_rows, report.disk_free_bytes,
@@ -171,7 +177,9 @@ void fields_of(Fields& f, SiteReport& report) {
     f(report.dialed, report.allows_diagnosis, report.diagnosis_request, report.diagnosis);
     optional_field(f, report.setup);
   }
-  if (version == 3) f(report.late_marks);
+  if (version >= 3) f(report.late_marks);
+  if (version == 4) f(report.wants_time);
+  f.optional(report.setup_details, version == 4);
   if (f.is_reading()) limit_report(report);
 }
 
@@ -184,11 +192,17 @@ void fields_of(Fields& f, HubRestores& restores) {
 void fields_of(Fields& f, ReportAnswer& answer) {
   constexpr Timestamp kLatestTime{int64_t{1} << 60};
   const bool has_details = !answer.setup.text.empty() || answer.diagnosis_request != 0;
-  const uint8_t version = f.version(answer.trusted_time ? 3 : has_details ? 2 : 1, 1, 3);
+  const uint8_t without_trials = answer.trusted_time ? 3 : has_details ? 2 : 1;
+  const uint8_t version = f.version(answer.trials.empty() ? without_trials : 4, 1, 4);
   f(answer.at, answer.restore.id, answer.restore.to, answer.update);
   authority_fields(f, answer.authorities);
   if (version >= 2) f(answer.setup, answer.diagnosis_request);
-  f.optional(answer.trusted_time, version == 3);
+  if (version == 4) {
+    f(answer.trials);
+    optional_field(f, answer.trusted_time);
+  } else {
+    f.optional(answer.trusted_time, version == 3);
+  }
   f.require(!answer.trusted_time || (answer.trusted_time->raw >= 0 && *answer.trusted_time <= kLatestTime));
 }
 

@@ -15,6 +15,7 @@ namespace ringlet::fleet {
 inline constexpr FormatVersion kSitesFormat{3}, kManagedSitesFormat{4};  // the second has the records of version 2
 inline constexpr FormatVersion kHubTimeFormat{5};                        // of reports and answers of version 3
 inline constexpr FormatVersion kSiteEndsFormat{5};                       // of SiteTimes of version 3
+inline constexpr FormatVersion kTrialsFormat{5};                         // of reports and answers of version 4
 inline constexpr const char* kHubUplink = "hub";
 inline constexpr const char* kHubLinkEntry = "fleet/hub";
 inline constexpr const char* kJoiningEntry = "fleet/joining";
@@ -92,6 +93,8 @@ struct SiteReport {
   // Version 3, which a hub does not store:
   bool wants_time = false;  // the version itself says so
   std::vector<ingest::LateMark> late_marks = {};
+  // Version 4, which has a flag for `wants_time`:
+  std::optional<SetupDetails> setup_details = {};
 };
 bool needs_version_2(const SiteReport& report);
 void reduce_to_version_1(SiteReport& report);
@@ -120,6 +123,8 @@ struct ReportAnswer {
   uint64_t diagnosis_request = 0;  // 0: there is none
   // Version 3, only for a report that wants it, and only while the hub trusts its clock:
   std::optional<Timestamp> trusted_time = {};
+  // Version 4, only for a report with `setup_details`:
+  TrialOrders trials = {};
 };
 
 // What the hub stores of a site: the last report of each recent run of its nodes, the newest last.

@@ -70,7 +70,10 @@ void add_node(const SiteReport& node, SiteReport& total) {
     if (std::ranges::count(total.findings, finding.code, &SiteFinding::code) == 0)
       total.findings.insert(finding.level == HealthLevel::bad ? total.findings.begin() : total.findings.end(), finding);
   }
-  if (!total.setup) total.setup = node.setup;
+  if (!total.setup) {
+    total.setup = node.setup;
+    total.setup_details = node.setup_details;
+  }
   total.allows_diagnosis |= node.allows_diagnosis;
   limit_report(total);
 }

@@ -8,7 +8,9 @@
 // Encodings, version 1: as the field functions list them (core/base/fields.h).
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "core/base/fields.h"
@@ -35,6 +37,23 @@ struct UpdateStatus {
   bool operator==(const UpdateStatus&) const = default;
 };
 
+// What a site adds to the status of its setup, from format version 5 on. Such a site runs the trials of setups itself.
+struct SetupDetails {
+  bool is_on_trial = false;
+  std::string differences = {};  // from its setup; empty: there are none
+  std::string key = {};          // the fingerprint of the signing key that it trusts
+  bool has_offline_key = false;
+};
+
+inline constexpr uint64_t kTrialSecondsMax = uint64_t{7} * 86400;
+
+// What a hub wants of the trial of one setup. It has no effect on a setup that has passed its trial.
+struct TrialOrder {
+  std::optional<uint64_t> seconds = {};  // none: the default; 0: no trial
+  bool goes_back = false;                // the hub has found the site silent
+};
+using TrialOrders = std::map<std::string, TrialOrder>;  // by the setup's ID
+
 // The answer is the chunk. Without a chunk number, the site asks whether it may install now, and the answer is one byte: 1 or 0.
 struct UpdateCall {
   std::string id;
@@ -53,6 +72,18 @@ inline void fields_of(Fields& f, UpdateStatus& status) {
   f.require(status.boards.size() <= kUpdateBoardsMax && status.id.size() <= kUpdateNameBytesMax &&
             status.percent <= 100 && status.detail.size() <= kUpdateDetailBytesMax);
   for (const auto& [board, built_s] : status.boards) f.require(board.size() <= kUpdateNameBytesMax);
+}
+
+inline void fields_of(Fields& f, SetupDetails& details) {
+  f(details.is_on_trial, details.differences, details.key, details.has_offline_key);
+  f.require(details.differences.size() <= kUpdateDetailBytesMax && details.key.size() <= kUpdateNameBytesMax);
+}
+
+inline void fields_of(Fields& f, TrialOrder& order) {
+  bool has_seconds = order.seconds.has_value();
+  f(order.goes_back, has_seconds);
+  f.optional(order.seconds, has_seconds);
+  f.require(order.seconds.value_or(0) <= kTrialSecondsMax);
 }
 
 inline void update_call_fields(Fields& f, UpdateCall& call) {

@@ -93,7 +93,7 @@ std::string next_setup_entry(const std::vector<ListedRollout>& all) {
 }
 
 Result<CatalogCommand> edited_entries(const Schema& schema, const std::vector<ListedRollout>& all,
-                                      const ListedRollout& before, const Rollouts::Edit& edit) {
+                                      const ListedRollout& before, const Rollouts::Edit& edit, FormatVersion format) {
   CatalogCommand command{schema.version, {}};
   if (!edit) {
     command.changes.emplace_back(SetEntry{kRolloutPrefix + before.entry, std::nullopt});
@@ -104,6 +104,7 @@ Result<CatalogCommand> edited_entries(const Schema& schema, const std::vector<Li
   if (is_new_setup) after.entry = next_setup_entry(all);
   edit(after);
   TRY_STATUS(check_rollout(after));
+  if (after.trial_s) TRY_STATUS(require_format(format, fleet::kTrialsFormat, "a rollout's trial"));
   for (const std::string& site : after.listed) {
     if (!before.listed.contains(site) && !find_site(schema, site))
       return invalid("this hub has no site '" + printable(site) + "'; `ringlet site list` shows its sites");
@@ -113,12 +114,16 @@ Result<CatalogCommand> edited_entries(const Schema& schema, const std::vector<Li
   size_t setups = 0;
   for (const ListedRollout& other : all) {
     const bool is_superseded = other.entry < after.entry && supersedes(after, other);
-    if (is_superseded && is_new_setup && other.stopped.empty() && other.update.built_s == after.update.built_s &&
+    if (is_superseded && is_new_setup && other.stopped.empty() && age_of(other.update) == age_of(after.update) &&
         other.update.parts.front().sha256 != after.update.parts.front().sha256)
       return invalid("the hub offers another file as revision " + other.update.version +
                      ", and sites that have applied it would reject this one; sign it with a higher revision");
-    if (is_superseded && other.update.built_s <= after.update.built_s)
+    if (is_superseded && age_of(other.update) <= age_of(after.update))
       command.changes.emplace_back(SetEntry{kRolloutPrefix + other.entry, std::nullopt});
+    else if (is_superseded && is_new_setup && age_of(other.update).first > age_of(after.update).first)
+      return invalid(
+          "the hub offers these sites a setup with a newer endorsement of its key; sign this one with that "
+          "key and --endorsement, or remove that one first");
     else if (is_superseded && is_new_setup)
       return invalid(
           "this setup is older than revision " + other.update.version +
@@ -161,7 +166,7 @@ std::vector<std::string> stopped_rollouts(const Catalog& catalog) {
       stopped.push_back((rollout.update.is_setup()
                              ? "Setup revision " + rollout.update.version
                              : "Version " + rollout.update.version + " for " + rollout.update.board) +
-                        ": " + rollout.stopped);
+                        ": " + without_site(rollout.stopped));
   return stopped;
 }
 
@@ -227,7 +232,7 @@ Task<Status> Rollouts::propose(std::optional<ListedRollout> added, std::string i
   CommandPlan plan = [&](const Schema& schema) -> Result<CatalogCommand> {
     const Result<ListedRollout> known = find_rollout(catalog, id);
     if (!known && !added) return fail(known.error());
-    return edited_entries(schema, list_rollouts(catalog), known ? *known : *added, edit);
+    return edited_entries(schema, list_rollouts(catalog), known ? *known : *added, edit, catalog.format());
   };
   CO_TRY_STATUS(co_await propose_with_retry(catalog, std::move(plan)));
   for (const ListedRollout& earlier : before)
@@ -251,8 +256,16 @@ Task<Result<std::vector<RolloutSite>>> Rollouts::sites(const ListedRollout& roll
     RolloutSite& site = sites.emplace_back(progress_of(cells[i], cells[i + 1]));
     if (site.round == 0 || site.state != UpdateState::installing) continue;
     auto& since = seen_[rollout.id].installing[site.name] = before.installing[site.name];
-    if (since.first != site.round) since = {site.round, now};
-    site.is_silent = now - since.second > seconds(static_cast<int64_t>(rollout.silent_s));
+    const std::pair mark(site.round, site.trial.reports);
+    if (since.first != mark) since = {mark, now};
+    const uint64_t silence_s = site.is_on_trial() ? site.trial.silence_s : rollout.silent_s;
+    site.is_silent = now - since.second > seconds(static_cast<int64_t>(silence_s));
+  }
+  for (RolloutSite& site : sites) {
+    if (!site.is_silent || !site.is_on_trial()) continue;
+    site.round = rollout.round;
+    site = after_silence(std::move(site));
+    CO_TRY_STATUS(co_await write_progress(node_, rollout.id, site));
   }
   Edit stop = [&sites](Rollout& newest) { newest.stopped = reason_to_stop(newest, sites); };
   if (reason_to_stop(rollout, sites) != rollout.stopped) CO_TRY_STATUS(co_await change(rollout.id, std::move(stop)));
@@ -261,8 +274,46 @@ Task<Result<std::vector<RolloutSite>>> Rollouts::sites(const ListedRollout& roll
 
 Task<void> Rollouts::run() {
   std::erase_if(seen_, [this](const auto& seen) { return !find_rollout(node_.catalog(), seen.first); });
+  std::erase_if(reporters_, [this](const auto& one) { return !find_site(*node_.catalog().schema(), one.first); });
   for (const ListedRollout& rollout : list_rollouts(node_.catalog()))
     if (rollout.stopped.empty() && !task().is_stopping()) std::ignore = co_await sites(rollout);
+}
+
+bool Rollouts::has_trials() const { return node_.catalog().format() >= fleet::kTrialsFormat; }
+
+void Rollouts::note_report(const std::string& site, const fleet::SiteReport& report) {
+  const Instant now = node_.env().clock.now();
+  Reporter& reporter = reporters_[site];
+  reporter.failed_id.clear();
+  reporter.readings.note(static_cast<uint64_t>(report.newest.raw), now);
+  const int64_t clock_s = std::clamp<int64_t>(report.clock.raw, 0, UINT32_MAX);
+  const int64_t lag_s = report.backlog_rows > 0 ? 0 : clock_s - to_seconds(report.newest).raw;
+  reporter.condition = {report.version,
+                        report.findings,
+                        report.next_seconds,
+                        static_cast<uint64_t>(std::max<int64_t>(lag_s, 0)),
+                        reporter.readings.usual_pause_s(now),
+                        report.setup_details ? std::optional(report.setup_details->is_on_trial) : std::nullopt};
+}
+
+TrialOrders Rollouts::trial_orders(const std::string& site, const UpdateStatus& setup, const UpdateOffer& offer) const {
+  TrialOrders orders;
+  const auto reporter = reporters_.find(site);
+  for (const ListedRollout& rollout : list_rollouts(node_.catalog()))
+    if (rollout.offer == offer || (rollout.id == setup.id && setup.state == UpdateState::installing))
+      orders[rollout.id] = {rollout.trial_s, reporter != reporters_.end() && reporter->second.failed_id == rollout.id};
+  return orders;
+}
+
+RolloutSite Rollouts::with_report(RolloutSite site, const ListedRollout& rollout, const UpdateStatus& status) {
+  const auto reporter = reporters_.find(site.name);
+  if (reporter == reporters_.end() || !has_trials())
+    return status.id == rollout.id ? after_report(std::move(site), status) : site;
+  const auto now_s = static_cast<uint64_t>(std::max<int64_t>(to_seconds(node_.env().clock.wall()).raw, 0));
+  site = after_report_with_trial(std::move(site), rollout, status, reporter->second.condition, now_s);
+  if (site.trial.phase == HubTrial::Phase::failed && site.round == rollout.round && status.id == rollout.id)
+    reporter->second.failed_id = rollout.id;
+  return site;
 }
 
 // A site with several boards gets their updates one after the other.
@@ -272,7 +323,7 @@ Task<UpdateOffer> Rollouts::take_status(std::string site, UpdateStatus status) {
   for (const ListedRollout& rollout : list_rollouts(node_.catalog())) {
     const bool is_setup = rollout.update.is_setup();
     if (!status.boards.contains(rollout.update.board) || !rollout.update.is_for(site)) continue;
-    if (is_setup && first && status.id != rollout.id) continue;
+    if (is_setup && first && status.id != rollout.id && !seen_[rollout.id].installing.contains(site)) continue;
     const Reach reach =
         (co_await follow(rollout, site, status, std::exchange(is_first, false))).value_or(Reach::settled);
     if (!first && reach != Reach::none) first = reach == Reach::due ? rollout.offer : UpdateOffer{};
@@ -289,17 +340,29 @@ Task<Result<Rollouts::Reach>> Rollouts::follow(const ListedRollout& rollout, con
   const bool is_open = rollout.stopped.empty() && (is_listed || rollout.share > 0);
   CO_TRY(const Blobs row, co_await read_progress(node_, rollout.id, site));
   if (row.empty() && !(is_open && (is_older || (is_setup && is_first)))) co_return Reach::none;
+  // Such a site would fail, and stop the rollout for the others.
+  if (const auto known = reporters_.find(site); known != reporters_.end()) {
+    if (const std::string why = why_too_old(rollout.update, known->second.condition.version); !why.empty()) {
+      const RolloutSite rejecting{UpdateState::rejected, 0, why, 0, site};
+      if (row.empty() ? is_listed || rollout.share == 100 : progress_of(site, row.front()) != rejecting)
+        CO_TRY_STATUS(co_await write_progress(node_, rollout.id, rejecting));
+      co_return Reach::none;
+    }
+  }
   if (row.empty() && !is_listed && rollout.share < 100) {
     if (!has_place(rollout, seen_[rollout.id].sites, enrolled_sites(node_.catalog(), rollout.update)))
       co_return Reach::none;
-    CO_TRY(const bool is_admitted, co_await admit(rollout, progress_of(site, "")));
+    CO_TRY(const bool is_admitted, co_await admit(rollout, with_report(progress_of(site, ""), rollout, status)));
     co_return is_admitted ? Reach::due : Reach::none;
   }
   const RolloutSite before = progress_of(site, row.empty() ? "" : row.front());
-  const RolloutSite after = status.id == rollout.id ? after_report(before, status) : before;
+  const RolloutSite after = with_report(before, rollout, status);
   if (row.empty() || after != before) CO_TRY_STATUS(co_await write_progress(node_, rollout.id, after));
   if (after.has_failed() && !before.has_failed()) task().wake();
-  if (!is_open || (!is_older && has_ended(after.state))) co_return is_setup&& is_open ? Reach::settled : Reach::none;
+  // A site that has restarted may now accept the key that it had rejected.
+  const bool may_reconsider = is_setup && after.state == UpdateState::rejected && status.id.empty();
+  if (!is_open || (!is_older && has_ended(after.state) && !may_reconsider))
+    co_return is_setup&& is_open ? Reach::settled : Reach::none;
   const bool is_retried = is_setup && status.state == UpdateState::failed && after.round != rollout.round;
   co_return status.id == rollout.id&& has_ended(status.state) && !is_retried ? Reach::settled : Reach::due;
 }
@@ -345,6 +408,7 @@ Task<Result<Bytes>> Rollouts::serve(std::string site, UpdateCall call) {
   const RolloutSite progress = progress_of(site, row.front());
   if (progress.round == rollout->round && progress.state == UpdateState::installing) co_return Bytes("\1");
   RolloutSite beginning{UpdateState::installing, 100, "", rollout->round, site};
+  if (progress.trial.phase != HubTrial::Phase::failed) beginning.trial = progress.trial;
   CO_TRY(const bool begins, co_await admit(*rollout, std::move(beginning)));
   co_return Bytes(1, begins ? '\1' : '\0');
 }

@@ -31,25 +31,38 @@ class Rollouts final : public PeriodicService {
   Task<Status> change(std::string id, Edit edit);  // an empty `edit` removes the rollout and its file
   Task<Result<std::vector<RolloutSite>>> sites(const ListedRollout& rollout);
 
+  // For each report, in this order.
+  void note_report(const std::string& site, const fleet::SiteReport& report);
   Task<UpdateOffer> take_status(std::string site, UpdateStatus status);
+  TrialOrders trial_orders(const std::string& site, const UpdateStatus& setup, const UpdateOffer& offer) const;
+
   Task<Result<Bytes>> serve(std::string site, UpdateCall call);
 
  private:
   struct Seen {
     size_t sites = 0;
-    std::map<std::string, std::pair<uint32_t, Instant>> installing;  // by site: its round, and since when
+    // By site: its round and the number of its reports on trial, and since when they have been the same.
+    std::map<std::string, std::pair<std::pair<uint32_t, uint64_t>, Instant>> installing;
+  };
+  struct Reporter {
+    SiteCondition condition;
+    ReadingFlow readings;
+    std::string failed_id;  // of the setup whose trial it had failed at its last report
   };
   enum class Reach : uint8_t { none, settled, due };  // of a rollout, at one site
   Task<void> run() override;
   Task<Result<Bytes>> answer(const Call& call);
   Task<Result<Reach>> follow(const ListedRollout& rollout, const std::string& site, const UpdateStatus& status,
                              bool is_first);
+  RolloutSite with_report(RolloutSite site, const ListedRollout& rollout, const UpdateStatus& status);
+  bool has_trials() const;
   Task<Result<bool>> admit(const ListedRollout& rollout, RolloutSite site);
   Task<Status> propose(std::optional<ListedRollout> added, std::string id, Edit edit);
   Task<Status> erase(std::string id);
 
   Node& node_;
-  std::map<std::string, Seen> seen_;  // by ID, as of the last sites()
+  std::map<std::string, Seen> seen_;           // by ID, as of the last sites()
+  std::map<std::string, Reporter> reporters_;  // by site, of those that report to this node
   size_t serving_ = 0;
   bool is_admitting_ = false;
 };

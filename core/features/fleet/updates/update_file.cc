@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "core/base/utf8.h"
 #include "core/catalog/logins/base64.h"
 #include "core/crypto/key.h"
 #include "core/env/rng.h"
+#include "core/features/fleet/updates/signing_keys.h"
 #include "core/features/setup/applier.h"
 #include "core/features/uplink/records.h"
 
@@ -46,7 +48,7 @@ bool read_number(std::string_view word, uint64_t& number) {
   return error == std::errc() && end == word.data() + word.size();
 }
 
-bool read_part(std::string_view line, UpdatePart& part) {
+bool read_part(std::string_view& line, UpdatePart& part) {
   if (!read_number(next_word(line), part.offset_bytes) || !read_number(next_word(line), part.bytes)) return false;
   part.sha256 = next_word(line);
   return part.sha256.size() == 64 && part.offset_bytes <= kSlotBytes && part.bytes <= kSlotBytes - part.offset_bytes;
@@ -70,11 +72,23 @@ bool read_line(std::string_view line, UpdateManifest& update) {
   return true;  // lines of later versions change nothing for this one
 }
 
+bool read_setup_notes(std::string_view line, UpdateManifest& update) {
+  while (!line.empty()) {
+    const std::string_view word = next_word(line);
+    if (word == "values") update.has_values = true;
+    if (!word.starts_with("key=")) continue;
+    auto endorsement = parse_endorsement(word.substr(4));
+    if (!endorsement) return false;
+    update.endorsement = *std::move(endorsement);
+  }
+  return true;
+}
+
 // An unknown line might restrict the setup, so it is an error.
 bool read_setup_line(std::string_view line, UpdateManifest& update) {
   const std::string_view name = next_word(line);
   if (name == "revision") return read_number(line, update.built_s);
-  if (name == "part") return read_part(line, update.parts.emplace_back());
+  if (name == "part") return read_part(line, update.parts.emplace_back()) && read_setup_notes(line, update);
   while (name == "sites" && !line.empty()) update.sites.emplace_back(next_word(line));
   return name == "sites";
 }
@@ -84,11 +98,7 @@ Status check_setup_manifest(const UpdateManifest& update) {
     return invalid("a setup's revision must be between 1 and " + std::to_string(kSetupRevisionMax));
   if (update.parts.size() != 1 || update.parts.front().bytes > setup::kFileBytesMax)
     return invalid("a setup must be one file of at most 512 KiB");
-  if (update.sites.empty()) return invalid("a setup must name its sites, or * for all");
-  for (const std::string& site : update.sites)
-    if (site != "*" && !is_uplink_name(site.substr(0, site.size() - (site.ends_with('*') ? 1 : 0))))
-      return invalid("'" + printable(site) + "' is neither a site's name nor the start of one followed by *");
-  return {};
+  return check_site_patterns(update.sites);
 }
 
 std::string sha256_of_head(const UpdateOffer& offer) {
@@ -107,10 +117,21 @@ uint64_t UpdateManifest::file_bytes() const {
   return bytes;
 }
 
+Status check_site_patterns(const std::vector<std::string>& sites) {
+  if (sites.empty()) return invalid("a setup must name its sites, or * for all");
+  for (const std::string& site : sites)
+    if (site != "*" && !is_uplink_name(site.substr(0, site.size() - (site.ends_with('*') ? 1 : 0))))
+      return invalid("'" + printable(site) + "' is neither a site's name nor the start of one followed by *");
+  return {};
+}
+
+bool matches_site(std::string_view pattern, std::string_view site) {
+  return pattern.ends_with('*') ? site.starts_with(pattern.substr(0, pattern.size() - 1)) : site == pattern;
+}
+
 bool UpdateManifest::is_for(std::string_view site) const {
-  return sites.empty() || std::ranges::any_of(sites, [site](std::string_view wanted) {
-           return wanted.ends_with('*') ? site.starts_with(wanted.substr(0, wanted.size() - 1)) : site == wanted;
-         });
+  return sites.empty() ||
+         std::ranges::any_of(sites, [site](std::string_view pattern) { return matches_site(pattern, site); });
 }
 
 UpdateKind kind_of_update(BytesView head) {
@@ -172,15 +193,21 @@ Result<std::string> public_key_pem(std::string_view line) {
 }
 
 Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
-                         const std::string& private_key) {
+                         const std::string& private_key, bool has_values,
+                         const std::optional<Endorsement>& endorsement) {
   TRY_STATUS(check_setup_manifest({.built_s = revision, .parts = {{0, text.size(), ""}}, .sites = sites}));
   CryptoKey key;
   TRY_STATUS(read_private_key(private_key, key));
+  if (endorsement && endorsement->key != public_key_line(private_key).value_or(""))
+    return invalid("the endorsement is for another key; sign with the key that it endorses");
   Sha256 of_part;
   of_part.add(text);
   Bytes file = Bytes(first_line_of(UpdateKind::setup)) + "revision " + std::to_string(revision) + "\nsites";
   for (const std::string& site : sites) file += " " + site;
-  file += "\npart 0 " + std::to_string(text.size()) + " " + of_part.finish_as_hex() + "\n";
+  file += "\npart 0 " + std::to_string(text.size()) + " " + of_part.finish_as_hex();
+  if (has_values) file += " values";
+  if (endorsement) file += " key=" + endorsement_text(*endorsement);
+  file += "\n";
   if (file.size() > kUpdateTextBytes)
     return invalid("the list of sites does not fit into a signature; use a pattern such as store-*");
   file.resize(kUpdateTextBytes);

@@ -14,10 +14,13 @@
 //   ringlet-setup 1
 //   revision 7
 //   sites north store-*               the intended sites; a final * matches any rest of a name
-//   part 0 BYTES SHA256
+//   part 0 BYTES SHA256 [values] [key=ENDORSEMENT]
+// Release 0.4.0 skips the words after the checksum, so its hubs pass such a setup on. `values` says that the file has values for each
+// site, and the endorsement (signing_keys.h) introduces the key that has signed it.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,12 +47,22 @@ struct UpdatePart {
   bool operator==(const UpdatePart&) const = default;
 };
 
+// An offline key's statement that a signing key replaces the earlier ones.
+struct Endorsement {
+  uint64_t revision = 0;
+  std::vector<std::string> sites;
+  std::string key;  // as public_key_line() gives it
+  Bytes signature;
+};
+
 struct UpdateManifest {
   std::string board, version;
   uint64_t built_s = 0;
   uint64_t oldest_format_read = 1, format_written = 1, newest_format = 1;
   std::vector<UpdatePart> parts;
   std::vector<std::string> sites = {};  // of a setup
+  bool has_values = false;
+  std::optional<Endorsement> endorsement = {};
 
   uint64_t file_bytes() const;
   bool is_setup() const { return !sites.empty(); }
@@ -72,7 +85,10 @@ Result<std::string> make_signing_key(RngSource& rng);
 Result<std::string> public_key_line(const std::string& private_key);
 Result<std::string> public_key_pem(std::string_view line);
 Result<Bytes> sign_setup(std::string_view text, uint64_t revision, const std::vector<std::string>& sites,
-                         const std::string& private_key);
+                         const std::string& private_key, bool has_values = false,
+                         const std::optional<Endorsement>& endorsement = {});
+Status check_site_patterns(const std::vector<std::string>& sites);  // Errc::invalid
+bool matches_site(std::string_view pattern, std::string_view site);
 
 // Errc::invalid, with why: for another board, older than what runs, or unable to work with data of the format `data`.
 Status fits(const UpdateManifest& update, const std::string& board, uint64_t running_built_s, FormatVersion data);

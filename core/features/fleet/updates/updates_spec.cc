@@ -13,7 +13,10 @@ namespace {
 void add_updates(Node& node, const FeatureContext& context) {
   auto& client = node.service<fleet::HubClient>();
   auto& rollouts = node.add_service(std::make_unique<Rollouts>(node));
-  node.service<fleet::Hub>().offer_update = std::bind_front(&Rollouts::take_status, &rollouts);
+  auto& hub = node.service<fleet::Hub>();
+  hub.on_report = std::bind_front(&Rollouts::note_report, &rollouts);
+  hub.offer_update = std::bind_front(&Rollouts::take_status, &rollouts);
+  hub.order_trials = std::bind_front(&Rollouts::trial_orders, &rollouts);
   SiteUpdates::Link link{[&client] { return client.is_reporter(); },
                          std::bind_front(&fleet::HubClient::call, &client, CallKind::update_chunk),
                          [&client] { client.report_soon(); }};
@@ -21,8 +24,11 @@ void add_updates(Node& node, const FeatureContext& context) {
   client.update_status = [&updates] { return updates.status(); };
   client.on_offer = std::bind_front(&SiteUpdates::take_offer, &updates);
   if (context.options.hub_setup_key.empty()) return;
-  auto& setups = node.add_service(std::make_unique<SiteSetups>(node, context.options.hub_setup_key));
-  client.setup_status = [&setups] { return setups.status(); };
+  node.add_service(std::make_unique<SetupTrial>(node));
+  auto& setups = node.add_service(
+      std::make_unique<SiteSetups>(node, context.options.hub_setup_key, context.options.hub_offline_key));
+  client.setup_details = [&setups] { return setups.details(); };
+  client.setup_status = [&setups] { return setups.report(); };
   client.on_setup_offer = std::bind_front(&SiteSetups::take_offer, &setups);
 }
 
@@ -34,7 +40,7 @@ std::optional<Finding> rollout_stopped(const std::vector<std::string>& reasons) 
   if (reasons.empty()) return {};
   Finding found = make_finding(HealthLevel::warn, "The rollout of an update has stopped.",
                                in_a_row(reasons) + ". No further site installs it.",
-                               "`ringlet rollout` lists the sites and their errors. Offer a newer update, or run "
+                               "`ringlet rollout` gives the reason, and lists the sites. Offer a newer update, or run "
                                "`ringlet rollout resume` or `ringlet rollout remove`.");
   found.action_label = "Show the sites";
   found.action_way = "#/sites";

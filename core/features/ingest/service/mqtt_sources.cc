@@ -87,7 +87,9 @@ void MqttSources::follow_catalog() {
     Slot& slot = slots_[source.name];
     const bool has_moved =
         source.settings.broker != slot.source.settings.broker || source.client_id() != slot.source.client_id();
-    if (!is_new && has_moved && !may_end_session(slot, "got another address or client ID")) continue;
+    // An address that never answered has no queue to give up. Whether an earlier one's is lost shows in the next session.
+    const bool has_session = slot.source.session.version != 0 || (slot.held && slot.held->source.session.version != 0);
+    if (!is_new && has_moved && has_session && !may_end_session(slot, "got another address or client ID")) continue;
     if (!source.connects_like(slot.source)) {
       end_client(slot.held.get());
       forget_connection(slot.view.status);

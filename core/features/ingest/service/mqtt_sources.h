@@ -22,6 +22,7 @@
 namespace ringlet::ingest {
 
 inline constexpr const char* kSessionLost = "mqtt_session_lost";  // the code of its finding and reminders
+inline constexpr uint64_t kFailingSourceMillis = 15'000;          // a shorter failure is no finding
 
 struct SourceOverview {
   MqttSource source;
