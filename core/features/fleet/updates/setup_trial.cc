@@ -129,10 +129,12 @@ Task<void> SetupTrial::judge() {
   const TrialOrder order = order_.value_or(TrialOrder{trial.ordered_s});
   TrialFacts now = facts();
   if (!client_.is_joined()) now.unheard = {};
-  TrialVerdict verdict = judge_trial(trial.baseline, trial_length(order.seconds, client_.report_seconds()), now);
+  const TrialLength length = trial_length(order.seconds, client_.report_seconds());
+  TrialVerdict verdict = judge_trial(trial.baseline, length, now);
   if (order.goes_back) verdict = {TrialVerdict::Kind::failed, "it fell silent"};
   if (verdict.kind == TrialVerdict::Kind::running) {
-    progress_ = verdict.reason;
+    const bool is_due = now.elapsed >= seconds(static_cast<int64_t>(length.seconds));
+    if (std::exchange(progress_, verdict.reason) != verdict.reason && is_due) client_.report_soon();
     if (has_outgoing_ && have_successors_delivered(trial.baseline, now))
       has_outgoing_ = !co_await applier->go_on(false);
     co_return;

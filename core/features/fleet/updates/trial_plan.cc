@@ -185,7 +185,8 @@ TrialVerdict judge_trial(const TrialBaseline& baseline, const TrialLength& lengt
   }
   if (facts.elapsed < whole_seconds(length.seconds))
     return {running, "about " + span_text({whole_seconds(length.seconds).nanos - facts.elapsed.nanos}) + " to go"};
-  if (awaited.empty() && facts.unheard >= facts.elapsed && facts.unheard > Duration{})
+  // A site that passed without reaching its hub could no longer go back when it turned out to be silent.
+  if (awaited.empty() && facts.elapsed.nanos - facts.unheard.nanos < whole_seconds(length.seconds).nanos)
     awaited = "waiting for the hub's answer to a report";
   return {awaited.empty() ? passed : running, awaited};
 }

@@ -78,6 +78,7 @@ TEST_SUITE("trials") {
       CHECK(verdict(code) == Verdict::passed);
     CHECK(judge_trial(baseline, trial_length(60, 10), {seconds(59)}).kind == Verdict::running);
     CHECK(judge_trial(baseline, trial_length(60, 10), {seconds(59), seconds(36)}).kind == Verdict::failed);
+    CHECK(judge_trial(baseline, trial_length(60, 10), {seconds(61), seconds(5)}).kind == Verdict::running);
     CHECK(judge_trial(baseline, trial_length(0, 10), {seconds(59), seconds(36)}).kind == Verdict::passed);
   }
 
