@@ -179,7 +179,7 @@ Status plan_rules_of(SetupPlanner& planner, const SetupKind& kind) {
 // A broker keeps nothing for a filter that nobody subscribes to. So an MQTT rule stays on trial while a new one is to take its table over.
 bool is_outgoing(const SetupPlanner& planner, const CatalogState& before, const JsonBody& listed) {
   const auto former = ingest::find_rule(planner.draft.entries(), string_of(listed, "filter"));
-  if (!former || !planner.order.keeps_replaced_rules) return false;
+  if (!former || !planner.order.trial) return false;
   bool has_successor = false;
   for (const ingest::MqttRule& rule : ingest::rules_in(planner.draft.entries())) {
     if (!planner.plan.titles.contains("mqtt_rule " + rule.filter) || ingest::find_rule(*before.entries, rule.filter))

@@ -29,7 +29,7 @@ struct SetupOrder {
   std::optional<uint64_t> text;                       // the hash of a file that a node applies by itself
   std::map<std::string, std::string> passwords = {};  // hashed, by role: the stored hash if the password is unchanged
   // Of a hub's setup:
-  bool is_first_of_key = false, keeps_replaced_rules = false;
+  bool is_first_of_key = false;
   std::function<Bytes(const setup::Change&)> trial = {};
 };
 

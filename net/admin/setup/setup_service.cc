@@ -251,7 +251,6 @@ Task<Result<setup::Outcome>> SetupService::apply_from_hub(setup::HubSetup setup)
   order.text.reset();
   order.file.revision = setup.revision;
   order.is_first_of_key = setup.is_first_of_key;
-  order.keeps_replaced_rules = setup.trial && node_.is_alone();  // a ring's trial does not watch single rules
   order.trial = std::move(setup.trial);
   auto addresses = order.file.hub_addresses;
   CO_TRY(SetupReport report, co_await apply(std::move(order)));

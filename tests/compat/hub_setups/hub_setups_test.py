@@ -13,7 +13,7 @@ from typing import Any
 from answers import until
 from free_port import free_port
 from hub_kit import Server, basic, start_hub
-from stores import STORES_SETUP, Store, closed_port, publishing
+from stores import STORES_SETUP, Freezer, Store, closed_port, publishing
 from suite import Folder, Outcome, Skip, done, refused, ringlet, run_all, test
 
 SITES = int(os.environ.get("RINGLET_SETUP_SITES", "3"))
@@ -288,7 +288,7 @@ def differing_stores() -> None:
         until("all have passed", lambda: rollout()["counts"]["done"] == SITES, 300)
         for store in stores:
             store.check_settings()
-        with publishing(stores):
+        with publishing([store.freezer for store in stores]):
             until("readings flow", lambda: all(store.stored() >= 5 for store in stores))
             expect_return(2, text(port=nowhere), "mqtt_source_failing")
             expect_return(3, text(topic="clod"), "the MQTT rule clod/{unit} has stored no reading")
@@ -304,6 +304,26 @@ def differing_stores() -> None:
             until(words, lambda words=words: words in done(fleet.ask("site", "list")).out)
         shown = done(ringlet("setup", "apply", fleet.folder / "setup.toml", "--dry-run", "--site", "site1", "--http-port", port)).out
         assert "value limit = 11 " in shown and "limit 99.0 -> 11.0" in shown, shown
+
+
+def ring_goes_back() -> None:
+    """A site of two nodes goes back from a wrong filter without a loss, whichever node the readings reach"""
+    with new_fleet() as fleet:
+        ports = [free_port(), free_port()]
+        first = fleet.join("site", *fleet.consent, "--mqtt-port", ports[0])
+        token = done(ringlet("invite", "--http-port", first.http_port)).out.strip()
+        second = Site(fleet.stack, fleet.folder / "second", "--memory", "64M", "--shards", 1, *fleet.consent, "--mqtt-port", ports[1],
+                      "--listen", "127.0.12.2", "--join", f"127.0.0.1:{first.peer_port}", "--token", token)
+        rule = 'prune = true\n[[mqtt_rule]]\nfilter = "cold/{unit}"\nkeyspace = "plant"\ntable = "cold"\n'
+        for revision, (host, port) in enumerate(zip(("127.0.0.1", "127.0.12.2"), ports, strict=True)):
+            done(fleet.ask("rollout", "add", fleet.sign(rule, 2 * revision + 1), "--share", 100, "--trial", "off"))
+            fleet.wait_for_revision(2 * revision + 1, 1)
+            until("both nodes have the rule", lambda: all(node.api("mqtt")["rules"] for node in (first, second)))
+            freezer = Freezer(fleet.stack, host, port)
+            with publishing([freezer]):
+                done(fleet.offer(fleet.sign(rule.replace("cold/", "clod/"), 2 * revision + 2)))
+                fleet.wait_for_error(f"went back from revision {2 * revision + 2}, because the MQTT rule clod")
+            assert (first, second)[revision].api("mqtt")["rules"][0]["stored"] == freezer.sent
 
 
 def earlier_release() -> None:
@@ -406,5 +426,6 @@ if __name__ == "__main__":
         test(taken_over_box)
         test(owner_keeps_control)
         test(differing_stores)
+        test(ring_goes_back)
         test(earlier_release)
     run_all()

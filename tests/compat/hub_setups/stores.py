@@ -49,28 +49,36 @@ def closed_port(stack: contextlib.ExitStack) -> int:
     return int(reserved.getsockname()[1])
 
 
-class Store:
-    def __init__(self, stack: contextlib.ExitStack, folder: Path, number: int, site: Server) -> None:
-        self.number, self.site, self.port, self.sent = number, site, free_port(), 0
-        settings = folder / f"mosquitto{number}.conf"
-        settings.write_text(f"user {getpass.getuser()}\nlistener {self.port} 127.0.0.1\nallow_anonymous true\n")
-        stack.enter_context(running(settings.with_suffix(".log"), "mosquitto", "-c", settings))
-        self.freezer = stack.enter_context(until("the broker listens", self.connect))
+class Freezer:
+    """It publishes at QoS 1, so `sent` counts what the broker has accepted."""
+
+    def __init__(self, stack: contextlib.ExitStack, host: str, port: int) -> None:
+        self.address, self.sent = (host, port), 0
+        self.socket = stack.enter_context(until("the broker listens", self.connect))
         self.exchange(0x10, b"\0\4MQTT\4\2\0\0\0\1f", b"\x20\2\0\0")
 
     def connect(self) -> socket.socket | None:
         with contextlib.suppress(ConnectionRefusedError):
-            return socket.create_connection(("127.0.0.1", self.port))
+            return socket.create_connection(self.address)
         return None
 
     def exchange(self, first_byte: int, body: bytes, answer: bytes) -> None:
-        self.freezer.sendall(bytes([first_byte, len(body)]) + body)
-        assert self.freezer.recv(len(answer), socket.MSG_WAITALL) == answer
+        self.socket.sendall(bytes([first_byte, len(body)]) + body)
+        assert self.socket.recv(len(answer), socket.MSG_WAITALL) == answer
 
     def publish(self) -> None:
         reading = json.dumps({"time": int(time.time() * 1000), "t": -20})
         self.exchange(0x32, b"\0\6cold/a\0\1" + reading.encode(), b"\x40\2\0\1")
         self.sent += 1
+
+
+class Store:
+    def __init__(self, stack: contextlib.ExitStack, folder: Path, number: int, site: Server) -> None:
+        self.number, self.site, self.port = number, site, free_port()
+        settings = folder / f"mosquitto{number}.conf"
+        settings.write_text(f"user {getpass.getuser()}\nlistener {self.port} 127.0.0.1\nallow_anonymous true\n")
+        stack.enter_context(running(settings.with_suffix(".log"), "mosquitto", "-c", settings))
+        self.freezer = Freezer(stack, "127.0.0.1", self.port)
 
     def values(self, other_port: int = 0) -> str:
         return (f'[values.site{self.number}]\nbroker = "mqtt://127.0.0.1:{other_port or self.port}"\n'
@@ -87,18 +95,18 @@ class Store:
         return sum(series["values"][0][1] for series in json.loads(body)["results"][0].get("series", []))
 
     def wait_for_all_readings(self) -> None:
-        until(f"site{self.number} has all {self.sent} readings", lambda: self.stored() == self.sent)
+        until(f"site{self.number} has all its readings", lambda: self.stored() == self.freezer.sent)
 
 
 @contextlib.contextmanager
-def publishing(stores: list[Store]) -> Iterator[None]:
+def publishing(freezers: list[Freezer]) -> Iterator[None]:
     """Each freezer sends a reading every second."""
     stop = threading.Event()
 
     def run() -> None:
         while not stop.wait(1):
-            for store in stores:
-                store.publish()
+            for freezer in freezers:
+                freezer.publish()
 
     thread = threading.Thread(target=run)
     thread.start()

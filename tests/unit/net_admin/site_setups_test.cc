@@ -36,7 +36,7 @@ struct PlannedSite {
   void apply(const std::string& text, uint64_t revision, bool is_tried, SetupAuthor author = SetupAuthor::hub) {
     auto file = read_setup_file("prune = true\nallow = ['discard-backlog', 'shorter-retention']\n" + text);
     REQUIRE_MESSAGE(file, file.error().detail);
-    SetupOrder order{.file = *std::move(file), .author = author, .keeps_replaced_rules = is_tried};
+    SetupOrder order{.file = *std::move(file), .author = author};
     order.file.revision = revision;
     if (is_tried) order.trial = [](const setup::Change&) { return Bytes("trial"); };
     Result<SetupPlan> plan = plan_setup(order, state, around);

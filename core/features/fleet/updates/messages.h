@@ -39,7 +39,7 @@ struct UpdateStatus {
 
 // What a site adds to the status of its setup, from format version 5 on. Such a site runs the trials of setups itself.
 struct SetupDetails {
-  bool is_on_trial = false;
+  bool is_on_trial = false;      // the status is that of a trial, which is running or has failed
   std::string differences = {};  // from its setup; empty: there are none
   std::string key = {};          // the fingerprint of the signing key that it trusts
   bool has_offline_key = false;

@@ -1,4 +1,5 @@
-// The nodes of a ring count the messages of a rule each for itself, so only a lone node watches rules. All nodes know those of a source.
+// Each node of a ring counts a rule's messages for itself, and they may move to another. So a ring expects readings of its sources, whose
+// counts all nodes know, and each node watches whether an outgoing rule gets messages there while its successor gets none.
 #include "core/features/fleet/updates/setup_trial.h"
 
 #include <algorithm>
@@ -16,6 +17,8 @@ namespace ringlet {
 namespace {
 
 constexpr Duration kWatchTrialEvery = seconds(1);
+constexpr uint64_t kRingTrialSecondsMin = 30;  // so that every node has had its say on an outgoing rule
+constexpr const char* kWentBack = "went back from revision ";
 constexpr const char* kFailingSourceCode = "mqtt_source_failing";
 
 }  // namespace
@@ -52,7 +55,6 @@ void SetupTrial::count_readings() {
   const auto note = [&](const std::string& name, uint64_t count) { (flows_[name] = earlier[name]).note(count, now); };
   for (const ingest::SourceOverview& one : node_.service<ingest::MqttSources>().overview())
     note(source_flow(one.source.name), one.status.stored);
-  if (!node_.is_alone()) return;
   auto& messages = node_.service<ingest::MqttIngest>();
   const ingest::MqttIngest::Rules rules = messages.rules();
   for (const ingest::MqttRule& rule : *rules) note(rule_flow(rule.filter), messages.counts_of(rule).stored);
@@ -89,7 +91,8 @@ std::function<Bytes(const setup::Change&)> SetupTrial::prepare(SiteTrial trial, 
     trial.previous_sha256 = record.sha256;
     for (const fleet::SiteFinding& finding : facts().findings) trial.baseline.findings.insert(finding.code);
     for (const auto& [name, flow] : flows_)
-      if (const auto pause_s = flow.usual_pause_s(node_.env().clock.now()))
+      if (const auto pause_s = flow.usual_pause_s(node_.env().clock.now());
+          pause_s && (node_.is_alone() || !name.starts_with(rule_flow(""))))
         trial.baseline.expected.push_back({{name}, *pause_s});
   }
   return [trial = std::move(trial)](const setup::Change& change) {
@@ -114,27 +117,40 @@ Task<void> SetupTrial::run() {
 
 // An error is not final, because the next run comes to the same verdict.
 Task<void> SetupTrial::judge() {
-  const SiteTrial trial = stored();
+  SiteTrial trial = stored();
   auto* const applier = node_.find_service<setup::Applier>();
-  if (trial.id.empty() || !trial.failure.empty() || applier == nullptr || !client_.is_reporter()) {
-    id_.clear();
+  const bool is_reporter = client_.is_reporter();
+  if (trial.id.empty() || !trial.failure.empty() || applier == nullptr) {
+    if (!std::exchange(id_, "").empty() && is_reporter) client_.report_soon();  // another node has ended it
     co_return;
   }
   if (std::exchange(id_, trial.id) != trial.id) {
     began_at_ = node_.env().clock.now();
     order_.reset();
     has_outgoing_ = true;
-    client_.report_soon();
+    if (is_reporter) client_.report_soon();
   }
   const TrialOrder order = order_.value_or(TrialOrder{trial.ordered_s});
   TrialFacts now = facts();
-  if (!client_.is_joined()) now.unheard = {};
-  const TrialLength length = trial_length(order.seconds, client_.report_seconds());
+  if (!is_reporter || !client_.is_joined()) {
+    heard_at_ = node_.env().clock.now();
+    now.unheard = {};
+  }
+  TrialLength length = trial_length(order.seconds, client_.report_seconds());
+  std::vector<ExpectedFlow>& expected = trial.baseline.expected;
+  const auto has_no_outgoing = [](const ExpectedFlow& flow) { return flow.outgoing.empty(); };
+  if (!node_.is_alone() && length.seconds > 0 && !std::ranges::all_of(expected, has_no_outgoing))
+    length.seconds = std::max(length.seconds, kRingTrialSecondsMin);
+  if (!is_reporter) {
+    std::erase_if(expected, has_no_outgoing);
+    trial.baseline.sections.clear();  // the baseline has the reporter's findings
+  }
   TrialVerdict verdict = judge_trial(trial.baseline, length, now);
+  if (!is_reporter && verdict.kind == TrialVerdict::Kind::passed) verdict = {};
   if (order.goes_back) verdict = {TrialVerdict::Kind::failed, "it fell silent"};
   if (verdict.kind == TrialVerdict::Kind::running) {
     const bool is_due = now.elapsed >= seconds(static_cast<int64_t>(length.seconds));
-    if (std::exchange(progress_, verdict.reason) != verdict.reason && is_due) client_.report_soon();
+    if (std::exchange(progress_, verdict.reason) != verdict.reason && is_due && is_reporter) client_.report_soon();
     if (has_outgoing_ && have_successors_delivered(trial.baseline, now))
       has_outgoing_ = !co_await applier->go_on(false);
     co_return;

@@ -1,7 +1,8 @@
-// SetupTrial: on the node that reports to the hub, watches the site after a setup, and keeps that setup or goes back. trial_plan.h decides.
+// SetupTrial: watches the site after a setup, and keeps that setup or goes back. trial_plan.h decides.
 //
 // Always holds
 //   - the catalog has the trial, so it begins again after a restart or on another node
+//   - any node can fail it, but only the one that reports to the hub lets it pass
 //   - the site needs no hub to go back
 //   - a hub can shorten a trial or fail it, but cannot undo a setup that has passed
 // On shard 0's executor.

@@ -83,8 +83,6 @@ struct TrialVerdict {
 TrialVerdict judge_trial(const TrialBaseline& baseline, const TrialLength& length, const TrialFacts& facts);
 bool have_successors_delivered(const TrialBaseline& baseline, const TrialFacts& facts);  // of all outgoing rules
 
-inline constexpr const char* kWentBack = "went back from revision ";  // begins the status after a failed trial
-
 // A site's trial of a setup. After a failure it stays until the next setup, so that a restart does not hide the reason.
 struct SiteTrial {
   std::string id;
