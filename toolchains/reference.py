@@ -219,7 +219,7 @@ curl --cacert ca.pem -u admin https://HOST:8080/api/v1/status
 | login | Any role that can log in. |
 | administrator | A superuser role. |
 
-A device token works only on the routes that say so.
+A device token, or a login that is [limited to tag values](security.md#keep-customers-apart), works only on the routes that say so.
 
 HOST must be an IP address, `localhost`, the machine's own name or a name in `--host-names`.
 
@@ -281,7 +281,7 @@ def http_page(routes: list[Json]) -> Iterator[str]:
         yield f"## {section}"
         for route in members:
             yield f"### {heading(route)}"
-            yield f"{route['help']} Access: {route['access']}{', or a device token' if route['devices'] and route['access'] == 'login' else ''}."
+            yield f"{route['help']} Access: {route['access']}{', or a device token' if route['devices'] and route['access'] == 'login' else ''}{', also a limited one' if route['limited_logins'] else ''}."
             for key, title in (("parameters", "Query parameter"), ("fields", "Body field")):
                 if route[key]:
                     yield table([title, "Type", "Meaning"], ([code(i["name"]), i["type"], i["help"]] for i in route[key]))

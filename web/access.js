@@ -20,26 +20,29 @@ function resourceWords(resource) {
 }
 const permissionWords = (names) => names.toLowerCase().replace("select", "read").replace("modify", "write");
 function may(role, permissions) {
-  if (role.superuser) return "everything";
+  const limit = role.only ? `only reading, and only series with ${role.only}: ` : "";
+  if (role.superuser) return limit + "everything";
   const own = permissions.filter((p) => p.role === role.name).map((p) => `${permissionWords(p.permissions.join(", "))} in ${resourceWords(p.resource)}`);
   const told = [...own, ...role.memberOf.map((other) => `the permissions of ${other}`)];
-  return told.length > 0 ? told.join("; ") : "none";
+  return limit + (told.length > 0 ? told.join("; ") : "none");
 }
 const elements = (set) => (set || "{}").slice(1, -1).split(", ").filter(Boolean).map((e) => e.replace(/^'|'$/g, "").replace(/''/g, "'"));
 
 // Null where the reader may not see who there is.
 async function read() {
-  const [roles, permissions] = await Promise.all([
+  const [roles, permissions, listed] = await Promise.all([
     run("SELECT role, can_login, is_superuser, member_of FROM system_auth.roles"),
     run("SELECT role, resource, permissions FROM system_auth.role_permissions"),
+    run("LIST ROLES"),
   ]).catch((error) => {
     if (error.status === 403 && !mayManage()) return [];
     throw error;
   });
   if (!roles) return null;
+  const limits = new Map(listed.rows.map(([name, , , options]) => [name, /^\{'only': '(.*)'\}$/.exec(options)?.[1].replace(/''/g, "'")]));
   return {
     roles: roles.rows
-      .map(([name, login, superuser, memberOf]) => ({ name, login: login === "true", superuser: superuser === "true", memberOf: elements(memberOf) }))
+      .map(([name, login, superuser, memberOf]) => ({ name, login: login === "true", superuser: superuser === "true", memberOf: elements(memberOf), only: limits.get(name) }))
       .sort((a, b) => (a.name < b.name ? -1 : 1)),
     permissions: permissions.rows.map(([role, resource, all]) => ({ role, resource, permissions: elements(all) })),
   };
@@ -69,16 +72,26 @@ async function give(choice, role) {
 async function addRole() {
   const name = h("input", { id: "role", required: true, autocomplete: "off", autocapitalize: "off", spellcheck: "false" }),
     password = newPassword("Password");
-  const what = pick("may", [["", "none"], ...(await givable())]);
+  const what = pick("may", [["", "none"], ...(await givable())]),
+    only = h("input", { id: "only", placeholder: "customer=miller", autocomplete: "off", autocapitalize: "off", spellcheck: "false" });
   dialog(
     "Add a role",
-    [h("label", { for: "role" }, "Name"), name, password.fields, h("label", { for: "may" }, "Permissions"), what],
+    [
+      h("label", { for: "role" }, "Name"),
+      name,
+      password.fields,
+      h("label", { for: "may" }, "Permissions"),
+      what,
+      h("label", { for: "only" }, "Limit to tag values (optional)"),
+      only,
+    ],
     [
       [
         "Add role",
         async () => {
           const role = quoted(name.value.trim());
-          await run(`CREATE ROLE ${role} WITH PASSWORD = ${literal(password.input.value)} AND LOGIN = true`);
+          const limit = only.value.trim() && ` AND OPTIONS = {'only': ${literal(only.value.trim().replace(/,\s+/g, ","))}}`;
+          await run(`CREATE ROLE ${role} WITH PASSWORD = ${literal(password.input.value)} AND LOGIN = true${limit}`);
           await give(what.value, role);
           notice(`${name.value} can now log in.`);
           refresh();
@@ -114,7 +127,7 @@ function switchOn() {
   );
 }
 
-function changePassword(role) {
+export function changePassword(role) {
   const password = newPassword("Password");
   dialog(
     h("span", {}, "New password for ", say(role.name)),

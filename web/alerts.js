@@ -5,7 +5,7 @@ import { destinationForm, destinationsPath, formats } from "./destination_form.j
 import { button, h, heading, link, notice, prose, say, tabbed } from "./elements.js";
 import { confirmRemoval, refresh, row, section, update, watch } from "./form.js";
 import { layoutOf, listOf } from "./layout.js";
-import { ask, mayManage } from "./node.js";
+import { ask, isLimited, mayManage } from "./node.js";
 import { always, rowsInRange } from "./readings.js";
 import { tablesNamed } from "./schema.js";
 import { chartPath } from "./series_list.js";
@@ -89,7 +89,9 @@ function ruleRow(rule) {
       ? `Muted until ${when(muted_until_ms)}.`
       : to.length > 0
         ? `Sends to ${to.join(", ")}.`
-        : "It has no destination.",
+        : isLimited()
+          ? ""
+          : "It has no destination.",
     ...mutes.map(
       ({ tags, until_ms }) =>
         `Muted for ${Object.entries(tags)
@@ -98,7 +100,7 @@ function ruleRow(rule) {
     ),
     rule.ignores_hours ? "It is active all day, because the node's clock is not trusted." : "",
     skipped_rows ? `Skipped ${many(skipped_rows, "late row")}.` : "",
-    evaluated_ms ? `Checked ${rule.table ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.` : "",
+    evaluated_ms ? `Checked ${rule.table && !isLimited() ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.` : "",
   ];
   return row(
     name,

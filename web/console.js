@@ -5,9 +5,9 @@
 // each second, look() when the reader looks elsewhere in the charts, judged() when the node's health has changed, refresh() when
 // something was changed here. A view with isNeverPaused gets its ticks even while the live figures rest.
 import { button, byId, choice, h, heading, icon, link, notice, prose, remember, say } from "./elements.js";
-import { accessView } from "./access.js";
+import { accessView, changePassword } from "./access.js";
 import { alertsView } from "./alerts.js";
-import { ask, beat, live, mayManage, mustLogIn } from "./node.js";
+import { ask, beat, isLimited, live, mayManage, mustLogIn } from "./node.js";
 import { backUpNow, verifyBackup } from "./backup_targets.js";
 import { backupsView, takeSnapshot } from "./backups.js";
 import { dialog } from "./dialog.js";
@@ -62,7 +62,7 @@ async function firstPlace() {
   if (mustLogIn()) return "latest";
   if ((await readTiles().catch(() => [])).length > 0) return "overview";
   const own = await schema().then((tables) => [...tables.values()].filter(isUsers), () => null);
-  if (!own) return "health";
+  if (!own) return isLimited() ? "latest" : "health";
   return own.length === 0 || own.some((table) => layoutOf(table)) ? "latest" : "tables";
 }
 // Tasks that need the command line, with their sections in the manual.
@@ -90,8 +90,8 @@ function top() {
   byId("icon").href = mark.getAttribute("src");
   byId("top").replaceChildren(
     link(
-      "health",
-      { class: "brand", "aria-label": `${name}: ${found ? "needs attention" : "healthy"}` },
+      isLimited() ? "" : "health",
+      { class: "brand", "aria-label": isLimited() ? name : `${name}: ${found ? "needs attention" : "healthy"}` },
       mark,
       h("b", {}, say(name)),
     ),
@@ -165,7 +165,7 @@ async function go() {
   try {
     // The manual needs no login, and opens even if the node cannot report its health.
     if (!live.health) await (name === "manual" ? enter().catch(() => {}) : enter());
-    if (!places[id]) name = await firstPlace();
+    if (!places[id] || (isLimited() && !mayOpen(id))) name = await firstPlace();
     next = mustLogIn() && name !== "manual" ? null : await places[name][1](decodeURIComponent(rest));
   } catch (error) {
     next = { element: h("div", {}, trouble(error)) };
@@ -193,7 +193,7 @@ async function enter() {
   live.me = await ask("/api/v1/session");
   if (mustLogIn()) return;
   keepFor(live.me.role || "");
-  live.health = await ask("/api/v1/health");
+  live.health = isLimited() ? { cluster: "Ringlet", findings: [] } : await ask("/api/v1/health");
   await beat();
 }
 
@@ -233,6 +233,7 @@ function you() {
       location.reload();
     },
   ];
+  const password = ["New password…", () => void setTimeout(changePassword, 0, { name: live.me.role })];
   const colours = choice(
     "theme",
     "Theme",
@@ -251,7 +252,7 @@ function you() {
       colours,
       h("label", { class: "check" }, letters, " Enable single-key shortcuts"),
     ],
-    [["Keyboard shortcuts", () => void setTimeout(showKeys)], ...(live.me.state === "in" ? [out] : [])],
+    [["Keyboard shortcuts", () => void setTimeout(showKeys)], ...(isLimited() ? [password] : []), ...(live.me.state === "in" ? [out] : [])],
   );
 }
 

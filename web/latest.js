@@ -6,7 +6,7 @@ import { firingStrip } from "./alerts.js";
 import { button, h, heading, link, prose, say } from "./elements.js";
 import { update } from "./form.js";
 import { layoutOf, tableOf } from "./layout.js";
-import { ask, Refused } from "./node.js";
+import { ask, isLimited, Refused } from "./node.js";
 import { always, listSeries, nameOf, readingsOf } from "./readings.js";
 import { day, timeText, valueText } from "./scales.js";
 import { forgetSchema, isUsers, originalNames, schema } from "./schema.js";
@@ -36,7 +36,7 @@ async function readTables() {
   forgetSchema();
   const own = [...(await schema()).values()].filter(isUsers);
   /** @type {import("./responses.js").Rollups} */
-  const { rollups } = own.length > 0 ? await ask("/api/v1/rollups").catch(() => ({ rollups: [] })) : { rollups: [] };
+  const { rollups } = own.length > 0 && !isLimited() ? await ask("/api/v1/rollups").catch(() => ({ rollups: [] })) : { rollups: [] };
   const layouts = own
     .filter((table) => !rollups.some(({ keyspace, into }) => keyspace === table.keyspace && into === table.table))
     .flatMap((table) => layoutOf(table) ?? []);

@@ -1,5 +1,5 @@
 // The console's six tabs, and the views under each. Every view keeps its own address, also while the menu does not offer it.
-import { ask, mayCreate, mayManage } from "./node.js";
+import { ask, isLimited, mayCreate, mayManage } from "./node.js";
 
 /** @type {{ label: string, icon: string, views: string[] }[]} a tab opens its first view */
 const tabs = [
@@ -12,7 +12,10 @@ const tabs = [
 ];
 
 /** Whether the role can open a view. @param {string} view */
-export const mayOpen = (view) => !["log", "sites"].includes(view) || mayManage();
+export const mayOpen = (view) =>
+  isLimited()
+    ? ["overview", "latest", "tables", "chart", "query", "alerts", "manual"].includes(view)
+    : !["log", "sites"].includes(view) || mayManage();
 
 /** Roles that cannot create tables reach the node's own affairs through the search. @param {string} view */
 const isOffered = (view) => mayOpen(view) && (mayCreate() || !["ring", "flows", "backups"].includes(view));

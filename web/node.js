@@ -19,6 +19,9 @@ export const live = {
 // What changes the node, beyond what is in it, is an administrator's; without passwords everybody is one.
 export const mayManage = () => live.me.state === "open" || live.me.administrator === true;
 
+// A login that is limited to tag values sees its own readings and alerts, and nothing about the node.
+export const isLimited = () => live.me.only?.length > 0;
+
 export const mustLogIn = () => ["claim", "login"].includes(live.me.state);
 
 export const mayCreate = () => live.me.state === "open" || live.me.may_create === true;
@@ -121,6 +124,7 @@ let asking = false,
 export async function beat() {
   if (document.hidden || live.paused || document.body.dataset.at === "door" || location.hash.startsWith("#/display/") || mustLogIn()) return;
   if (asking) return tell("beat"); // time goes on while the node is silent
+  if (isLimited()) return tell("beat");
   asking = true;
   try {
     const due = live.step > 1 && (!live.chosen || Date.now() - live.chosen.read_ms > live.step * 500);

@@ -2,7 +2,7 @@
 //
 // An address may bring a text into the editor, and no more: any page and any letter can hold a link. Only what the reader starts is run.
 import { button, choice, h, prose, remember, say, tabbed } from "./elements.js";
-import { ask } from "./node.js";
+import { ask, isLimited } from "./node.js";
 import { dialog } from "./dialog.js";
 import { draft, isDraftInfluxql, keepDraft, keepPast, past, tellPastAnew } from "./kept.js";
 import { editor } from "./editor.js";
@@ -43,7 +43,7 @@ function keptWords({ hours, refused }) {
 // True: nothing speaks against running it, or the reader wants it all the same.
 async function agreed(statement) {
   const heavy = weight(statement);
-  if (!heavy) return true;
+  if (!heavy || isLimited()) return true;
   const [, keyspace, , name] = /^("(?:[^"]|"")*"|\w+)(\s*\.\s*("(?:[^"]|"")*"|\w+))?$/.exec(heavy.table || "") || [];
   const unquoted = (part) => (part?.startsWith('"') ? part.slice(1, -1).replace(/""/g, '"') : part?.toLowerCase());
   const { tables } = await ask(`/api/v1/tables?${new URLSearchParams({ find: unquoted(name || keyspace) || "" })}`);
@@ -159,7 +159,8 @@ export async function queryView(path) {
     pad.setLanguage(next, pad.text() === starts[language.name] ? starts[next.name] : undefined);
     language = next;
     languages.elements[next === cql ? 0 : 1].checked = true;
-    level.hidden = tracing.hidden = space.hidden = next !== cql;
+    level.hidden = space.hidden = next !== cql;
+    tracing.hidden = next !== cql || isLimited();
     databases.hidden = next === cql;
     if (next === influxql) listing = offerDatabases();
   }

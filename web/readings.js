@@ -3,7 +3,7 @@
 // layout.js says which columns are what. The times that a bucket's value stands for are read from its rows. Keys are always bound values,
 // and each request is short.
 import { beforeTime, callOf, equalities, layoutOf, listOf, tableOf, timeSelector, valueSelector } from "./layout.js";
-import { ask } from "./node.js";
+import { ask, isLimited } from "./node.js";
 import { day, intervalFor } from "./scales.js";
 import { tablesNamed } from "./schema.js";
 import { paceOf } from "./silence.js";
@@ -328,6 +328,7 @@ async function* bucketPages({ layout, figures }, series, range, { interval, page
  * @returns {Promise<Rollup[]>}
  */
 export async function rollupsOf(layout, fields) {
+  if (isLimited()) return [];
   /** @type {{ rollups: { keyspace: string, table: string, into: string, every_seconds: number, state: string }[] }} */
   const { rollups } = await ask("/api/v1/rollups").catch(() => ({ rollups: [] }));
   const own = rollups.filter(

@@ -1,6 +1,6 @@
 // The schema as far as the page needs it: tables with their columns, for completion and for a table's own view, those of the
 // node's own too that it tells apart (telemetry, system_views). Read once, and again after a statement has changed it.
-import { ask } from "./node.js";
+import { ask, isLimited } from "./node.js";
 import { quoted } from "./words.js";
 
 const pagesMost = 50; // of 256 KiB: of what is beyond it no name is offered
@@ -26,6 +26,7 @@ export const tablesNamed = (keyspace, names) => read({ keyspace, tables: names.j
  * @param {string} name
  */
 export async function originalNames(keyspace, name) {
+  if (isLimited()) return [keyspace, name];
   /** @type {{ tables: { keyspace: string, table: string, original_keyspace: string | null, original_name: string | null }[] }} */
   const { tables } = await ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`);
   const found = tables.find((one) => one.keyspace === keyspace && one.table === name);

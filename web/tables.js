@@ -1,13 +1,13 @@
 // Tables: any number of them. The node sorts and cuts; only rows in sight are asked for and drawn. And one table by itself.
 import { button, h, heading, icon, link, prose, say, tabbed } from "./elements.js";
-import { ask, mayCreate, mayManage } from "./node.js";
+import { ask, isLimited, mayCreate, mayManage } from "./node.js";
 import { copy, dialog } from "./dialog.js";
 import { openQuery } from "./query.js";
 import { pageRows, pages } from "./pages.js";
 import { layoutOf } from "./layout.js";
 import { seriesList } from "./series_list.js";
 import { setRetention } from "./retention.js";
-import { forgetSchema, tablesNamed } from "./schema.js";
+import { forgetSchema, schema, tablesNamed } from "./schema.js";
 import { extents } from "./table_extent.js";
 import { ago, bytes, many, number, plural, quoted, short, span } from "./words.js";
 import { takeSnapshot } from "./backups.js";
@@ -69,8 +69,16 @@ function row(t, most, extent) {
   );
 }
 
+// Sizes and counts cover all series, so a limited login gets only the names.
+async function tableNamesView() {
+  forgetSchema();
+  const items = [...(await schema()).values()].map((t) => h("li", {}, link(toTable(t), {}, say(`${t.keyspace}.${t.table}`))));
+  return { element: h("div", {}, heading("Tables", many(items.length, "table")), h("ul", { class: "rows" }, items)) };
+}
+
 export async function tablesView(path) {
   if (path) return tableView(...JSON.parse(path));
+  if (isLimited()) return tableNamesView();
   const sorted = { by: "name", backwards: false };
   const body = h("tbody"),
     count = h("p", { class: "quiet", role: "status" }),
@@ -203,7 +211,8 @@ async function rowsOf(key, columns) {
 async function tableView(keyspace, name) {
   const key = `${quoted(keyspace)}.${quoted(name)}`;
   forgetSchema(); // writers create tables and add columns
-  const [all, answer, { nodes }] = await Promise.all([tablesNamed(keyspace, [name]), ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`), ask("/api/v1/ring")]);
+  const ofNode = isLimited() ? [{ tables: [] }, { nodes: [] }] : [ask(`/api/v1/tables?${new URLSearchParams({ find: `${keyspace}.${name}` })}`), ask("/api/v1/ring")];
+  const [all, answer, { nodes }] = await Promise.all([tablesNamed(keyspace, [name]), ...ofNode]);
   const table = answer.tables.find((t) => t.keyspace === keyspace && t.table === name);
   if (!table && !all.has(key))
     return {

@@ -175,6 +175,7 @@ export async function displayLinksDialog() {
     title: "Up to 64 letters, digits, dots, dashes and underscores",
     placeholder: "loading-bay",
   });
+  const only = textField("Limit to tag values (optional)", { placeholder: "customer=miller" });
   /** @param {string} revoked */
   function revoke(revoked) {
     made.close();
@@ -189,7 +190,7 @@ export async function displayLinksDialog() {
     h(
       "p",
       {},
-      "Anybody who has a link sees all tiles, and nothing else, without a login. ",
+      "Anybody who has a link sees the tiles, and nothing else, without a login. ",
       link("manual/console/put-it-on-a-wall", { target: "_blank" }, "Read more"),
     ),
     /** @type {{ state?: string }} */ (live.me).state === "open" &&
@@ -206,16 +207,17 @@ export async function displayLinksDialog() {
           row(
             one.name,
             one.name,
-            `Created ${when(one.created_ms)}.`,
+            `Created ${when(one.created_ms)}.${one.only.length > 0 ? ` Only ${one.only.join(", ")}.` : ""}`,
             "",
             button("Revoke…", () => revoke(one.name), "plain"),
           ),
         ),
       ),
     name,
+    only,
   ];
   const made = form("Display links", parts, "Create link", async () => {
-    const { token } = await ask(linksPath, { name: name.value() });
+    const { token } = await ask(linksPath, { name: name.value(), only: only.value() ? only.value().split(/\s*,\s*/) : [] });
     dialog("Copy the link now", [
       h("p", {}, "It is shown only once."),
       copyable(`${urlOf("/")}#/display/${token}`, "Copy the link"),

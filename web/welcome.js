@@ -1,12 +1,13 @@
 // What a node without tables of the user's shows first: the ways to get data in.
 import { button, h, link, say } from "./elements.js";
-import { live, mayCreate } from "./node.js";
+import { isLimited, live, mayCreate } from "./node.js";
 import { upload } from "./tables.js";
 
 /** One of several ways on, as an item of a list with the class "ways". @type {(action: HTMLElement, about: import("./elements.js").Child) => HTMLElement} */
 export const way = (action, about) => h("li", {}, action, h("small", {}, about));
 
 export function welcome() {
+  if (isLimited()) return h("div", { class: "welcome" }, h("h1", {}, "There are no readings for this login yet."));
   const { cql_port } = /** @type {{ cql_port?: number }} */ (live.health ?? {});
   return h(
     "div",

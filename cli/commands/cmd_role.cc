@@ -1,4 +1,5 @@
 // ringlet role: logins, the first administrator, and the recovery of a lost password. Permissions are granted with CQL.
+#include <algorithm>
 #include <cstdio>
 
 #include "cli/client/log_lines.h"
@@ -10,6 +11,7 @@
 #include "cli/serve/data_directory.h"
 #include "cli/serve/machine.h"
 #include "core/base/json.h"
+#include "core/data/tag_limit.h"
 #include "core/node/offline/recover_role.h"
 #include "core/os/run_and_wait.h"
 
@@ -19,6 +21,8 @@ namespace {
 struct RoleWork {
   AdminOptions admin;
   std::string action, role, superuser, name = "admin", code, data, new_password_file;
+  std::vector<std::string> only;
+  bool unlimited = false;
 };
 
 Status claim(const RoleWork& work, const std::string& password) {
@@ -59,14 +63,29 @@ int query(const RoleWork& work, const std::string& text, const std::function<voi
   return print_answer(ask_admin(work.admin.address, "POST", "/api/v1/query", body), work.admin.json, print);
 }
 
+// The limit in the options of LIST ROLES, which are shown as {'only': 'customer=a'}.
+std::string limit_in(const std::string& options) {
+  constexpr std::string_view kStart = "{'only': '", kEnd = "'}";
+  std::string limit;
+  if (!options.starts_with(kStart)) return limit;
+  for (size_t i = kStart.size(); i + kEnd.size() < options.size(); i += options[i] == '\'' ? 2U : 1U)
+    limit += options[i];
+  return printable(limit);
+}
+
 int list(const RoleWork& work) {
   return query(work, "LIST ROLES", [](const Json& json) {
     std::vector<std::vector<std::string>> rows;
     for (const Json& row : json.at("rows"))
       rows.push_back({printable(row.at(0).get<std::string>()), row.at(1) == "true" ? "yes" : "no",
-                      row.at(2) == "true" ? "yes" : "no"});
-    std::fputs(rows.empty() ? "there are no roles\n" : text_table({"role", "superuser", "login"}, rows).c_str(),
-               stdout);
+                      row.at(2) == "true" ? "yes" : "no",
+                      row.at(3).is_string() ? limit_in(row.at(3).get<std::string>()) : ""});
+    std::vector<std::string> heads{"role", "superuser", "login", "only"};
+    if (std::ranges::all_of(rows, [](const auto& row) { return row.back().empty(); })) {
+      heads.pop_back();
+      for (auto& row : rows) row.pop_back();
+    }
+    std::fputs(rows.empty() ? "there are no roles\n" : text_table(heads, rows).c_str(), stdout);
   });
 }
 
@@ -78,18 +97,27 @@ int change(const RoleWork& work, const std::string& verb, const char* done) {
     if (!password) return fail_with(password.error());
     options.push_back("PASSWORD = " + cql_string(*password));
   }
+  if (!work.only.empty() || work.unlimited) {
+    const auto limit = limit_of_pairs(work.only);
+    if (!limit) return wrong_usage("--only: " + limit.error().detail);
+    options.push_back("OPTIONS = {'only': " + cql_string(limit->text()) + "}");
+  }
   if (verb == "CREATE") options.emplace_back("LOGIN = true");
   return query(
       work, verb + " ROLE " + cql_string(work.role) + (options.empty() ? "" : " WITH ") + join_list(options, " AND "),
-      [&](const Json&) { std::printf("%s the role %s\n", done, printable(work.role).c_str()); });
+      [&](const Json& json) {
+        std::printf("%s the role %s\n", done, printable(work.role).c_str());
+        for (const Json& warning : json.value("warnings", Json::array()))
+          std::fprintf(stderr, "warning: %s\n", printable(warning.get<std::string>()).c_str());
+      });
 }
 
 int add(const RoleWork& work) { return change(work, "CREATE", "added"); }
 int remove(const RoleWork& work) { return change(work, "DROP", "removed"); }
 
 int set(const RoleWork& work) {
-  if (work.superuser.empty() && work.new_password_file.empty())
-    return wrong_usage("specify what to change: --new-password-file or --superuser");
+  if (work.superuser.empty() && work.new_password_file.empty() && work.only.empty() && !work.unlimited)
+    return wrong_usage("specify what to change: --new-password-file, --superuser, --only or --unlimited");
   return change(work, "ALTER", "changed");
 }
 
@@ -101,6 +129,12 @@ void add_role(CommandLine& line) {
   command->add_option("role", &work->role, "name of the role");
   command->add_option("--superuser", &work->superuser, "whether the role has every permission (default: off)")
       ->one_of({"on", "off"});
+  command
+      ->add_option("--only", &work->only,
+                   "let the role read only series with this tag, and write nothing; repeat it to require other tags or "
+                   "allow other values")
+      ->type_name("TAG=VALUE");
+  command->add_flag("--unlimited", work->unlimited, "lift the limit of --only")->excludes(command->find("--only"));
   command->add_option("--name", &work->name, "name of the administrator")->type_name("NAME");
   command->add_option("--code", &work->code, "the code that the node printed at startup")->type_name("CODE");
   command
@@ -113,17 +147,19 @@ void add_role(CommandLine& line) {
       {{"ringlet role claim --code ABCD-EFGH-JKLM-NPQR --new-password-file secret.txt",
         "create the first administrator"},
        {"ringlet role recover --data mydata --new-password-file secret.txt", "set a new password for admin"},
-       {"ringlet role add app --new-password-file app.txt --user admin", "create a login for an application"}});
+       {"ringlet role add app --new-password-file app.txt --user admin", "create a login for an application"},
+       {"ringlet role set miller --only customer=miller --user admin", "limit a login to one customer's series"}});
   command->add_actions(
-      work, {{"list", "", "list the roles", list},
-             {"add", "ROLE [--new-password-file --superuser]",
-              "create a role that can log in; give it permissions with GRANT in CQL", add},
-             {"set", "ROLE [--new-password-file --superuser]", "change the given settings of a role", set},
-             {"remove", "ROLE", "drop a role", remove},
-             {"claim", "--new-password-file [--code --name]",
-              "create the first administrator, using the code that the node printed at startup", set_administrator},
-             {"recover", "--data --new-password-file [--name]", "set a new password for a role on a stopped node",
-              set_administrator}});
+      work,
+      {{"list", "", "list the roles", list},
+       {"add", "ROLE [--new-password-file --superuser --only]",
+        "create a role that can log in; give it permissions with GRANT in CQL", add},
+       {"set", "ROLE [--new-password-file --superuser --only --unlimited]", "change the given settings of a role", set},
+       {"remove", "ROLE", "drop a role", remove},
+       {"claim", "--new-password-file [--code --name]",
+        "create the first administrator, using the code that the node printed at startup", set_administrator},
+       {"recover", "--data --new-password-file [--name]", "set a new password for a role on a stopped node",
+        set_administrator}});
   command->tolerate("--code --data");
 }
 

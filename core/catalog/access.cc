@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/fields.h"
 #include "core/catalog/sites/site_access.h"
 
 namespace ringlet {
@@ -37,6 +38,14 @@ std::set<RoleId> Access::held_by(RoleId id) const {
   return held;
 }
 
+TagLimit Access::limit_of(RoleId id) const {
+  const std::set<RoleId> held = held_by(id);
+  TagLimit limit;
+  for (const auto& [name, role] : roles)
+    if (role.only.is_set() && held.contains(role.id)) limit.narrow(role.only);
+  return limit;
+}
+
 static bool any_superuser(const Access& access, const std::set<RoleId>& held) {
   return std::ranges::any_of(
       access.roles, [&held](const auto& named) { return named.second.superuser && held.contains(named.second.id); });
@@ -57,12 +66,19 @@ bool Access::may(RoleId id, Permission permission, std::string_view resource) co
 }
 
 bool may(const Schema& schema, RoleId id, Permission permission, std::string_view resource) {
-  return !schema.access || id == kNodeItself || schema.access->may(id, permission, resource);
+  return !schema.access || id == kNodeItself ||
+         (schema.access->may(id, permission, resource) && !is_limited(schema, id));
 }
 
 bool is_superuser(const Schema& schema, RoleId id) {
-  return !schema.access || id == kNodeItself || schema.access->is_superuser(id);
+  return !schema.access || id == kNodeItself || (schema.access->is_superuser(id) && !is_limited(schema, id));
 }
+
+TagLimit limit_of(const Schema& schema, RoleId id) {
+  return schema.access && id != kNodeItself ? schema.access->limit_of(id) : TagLimit{};
+}
+
+bool is_limited(const Schema& schema, RoleId id) { return limit_of(schema, id).is_set(); }
 
 bool is_current(const Identity& identity, const Schema& schema) {
   if (!schema.access) return true;
@@ -76,8 +92,9 @@ bool is_current(const Identity& identity, const Schema& schema) {
 // --- bytes ------------------------------------------------------------------------------------------------------------
 
 namespace {
-constexpr uint8_t kAccessVersion = 1, kAccessWithSitesVersion = 2, kLoginBit = 1, kSuperuserBit = 2;
-}
+constexpr uint8_t kAccessVersion = 1, kAccessWithSitesVersion = 2, kAccessWithLimitsVersion = 3;
+constexpr uint8_t kLoginBit = 1, kSuperuserBit = 2;
+}  // namespace
 
 void encode_role(const Role& role, ByteWriter& out) {
   out.unsigned_vint(role.id.raw);
@@ -104,8 +121,25 @@ Role decode_role(ByteReader& in) {
   return role;
 }
 
+void encode_limit(const TagLimit& limit, ByteWriter& out) {
+  encode_fields(limit, [](Fields& f, TagLimit& one) { f(one); }, out);
+}
+
+Result<TagLimit> decode_limit(ByteReader& in) {
+  TagLimit limit;
+  Fields fields(in);
+  fields(limit);
+  if (!fields.is_valid()) return fail(Errc::corrupt, "a role has an invalid limit");
+  return limit;
+}
+
 void encode_access(const Access& access, ByteWriter& out) {
-  out.u8(access.sites.empty() ? kAccessVersion : kAccessWithSitesVersion);
+  const auto limited = static_cast<uint64_t>(
+      std::ranges::count_if(access.roles, [](const auto& named) { return named.second.only.is_set(); }));
+  const uint8_t version = limited > 0            ? kAccessWithLimitsVersion
+                          : access.sites.empty() ? kAccessVersion
+                                                 : kAccessWithSitesVersion;
+  out.u8(version);
   out.unsigned_vint(access.next_role.raw);
   out.unsigned_vint(access.roles.size());
   for (const auto& [name, role] : access.roles) encode_role(role, out);
@@ -123,15 +157,21 @@ void encode_access(const Access& access, ByteWriter& out) {
     out.sized_bytes(identity);
     out.unsigned_vint(role.raw);
   }
-  if (!access.sites.empty()) out.unsigned_vint(access.sites.size());
+  if (version != kAccessVersion) out.unsigned_vint(access.sites.size());
   for (const SiteRoleRef& site : access.sites) encode_site_role(*site, out);
+  if (limited > 0) out.unsigned_vint(limited);
+  for (const auto& [name, role] : access.roles) {
+    if (!role.only.is_set()) continue;
+    out.unsigned_vint(role.id.raw);
+    encode_limit(role.only, out);
+  }
 }
 
 Result<AccessRef> decode_access(BytesView bytes) {
   ByteReader in(bytes);
   const uint8_t version = in.u8();
-  if (version != kAccessVersion && version != kAccessWithSitesVersion)
-    return fail(Errc::corrupt, "roles of version " + std::to_string(version) + ", this program reads versions 1 and 2");
+  if (version < kAccessVersion || version > kAccessWithLimitsVersion)
+    return fail(Errc::corrupt, "roles of version " + std::to_string(version) + ", this program reads versions 1 to 3");
   auto access = std::make_shared<Access>();
   access->next_role = decode_role_id(in);
   for (uint64_t n = in.unsigned_vint(); n > 0 && !in.bad(); --n) {
@@ -153,6 +193,12 @@ Result<AccessRef> decode_access(BytesView bytes) {
   for (uint64_t n = version == kAccessVersion ? 0 : in.unsigned_vint(); n > 0 && !in.bad(); --n)
     if (const SiteRoleRef site = decode_site_role(in); !set_site(*access, site->name, site))
       return fail(Errc::corrupt, "the encoded roles hold an invalid site");
+  for (uint64_t n = version == kAccessWithLimitsVersion ? in.unsigned_vint() : 0; n > 0 && !in.bad(); --n) {
+    const Role* role = access->find(decode_role_id(in));
+    if (role == nullptr) return fail(Errc::corrupt, "the encoded roles hold a limit without its role");
+    const auto named = access->roles.find(role->name);
+    TRY(named->second.only, decode_limit(in));
+  }
   if (in.bad() || !in.done()) return fail(Errc::corrupt, "the encoded roles have the wrong length");
   return access;
 }

@@ -4,6 +4,8 @@
 // Always holds
 //   - a role's id is never used again: who holds an id of a dropped role may do nothing, whatever has its name now
 //   - a role may do what any role that it is a member of may do, to any depth; SUPERUSER is inherited as well, LOGIN is not
+//   - a role that is limited to tag values limits its members too. may() and is_superuser() deny such a role everything, so a path
+//     refuses it unless it asks core/query/limited_access.h
 //   - grants name roles by id and resources by name; a command that drops something drops the grants on it
 // Pure: no question here waits or fails.
 #pragma once
@@ -18,7 +20,9 @@
 
 #include "core/base/types.h"
 #include "core/catalog/access_resource.h"
+#include "core/catalog/format_version.h"
 #include "core/data/schema.h"
+#include "core/data/tag_limit.h"
 
 namespace ringlet {
 
@@ -34,7 +38,10 @@ struct Role {
   std::set<RoleId> member_of;  // directly
   // Of the command that last changed the password, or took LOGIN away: who logged in before it has to do so again.
   SchemaVersion login_since;
+  TagLimit only = {};  // its own; see Access::limit_of()
 };
+
+inline constexpr FormatVersion kTagLimitFormat{5};
 
 struct SiteRole;   // sites/site_role.h
 struct SiteLogin;  // sites/site_access.h
@@ -51,6 +58,8 @@ struct Access {
   const Role* find(RoleId id) const;
   std::set<RoleId> held_by(RoleId id) const;  // itself and all that it is a member of; empty: there is no such role
   const Role* bound_to(const std::string& certificate) const;  // null: nobody
+  TagLimit limit_of(RoleId id) const;                          // what the limits of all roles that it holds allow
+  // These two say what was granted, whatever the limit.
   bool is_superuser(RoleId id) const;
   // Does the role, or one that it holds, have the permission on the resource or a parent of it? Always for superusers.
   bool may(RoleId id, Permission permission, std::string_view resource) const;
@@ -60,6 +69,8 @@ using AccessRef = std::shared_ptr<const Access>;
 // Passwords are on from the first administrator on, for ever: `schema.access` is there.
 bool may(const Schema& schema, RoleId id, Permission permission, std::string_view resource);
 bool is_superuser(const Schema& schema, RoleId id);  // everybody is where passwords are off
+TagLimit limit_of(const Schema& schema, RoleId id);
+bool is_limited(const Schema& schema, RoleId id);
 
 // Who asks: what a connection knows of its login.
 struct Identity {
@@ -78,9 +89,13 @@ bool is_current(const Identity& identity, const Schema& schema);
 // Access, version 1: u8 version, vint next role, vint roles (vint id, name, u8 bits: 1 login, 2 superuser; password, vint
 // login_since, vint n, n vint ids), vint resources (name, vint n, n times vint id, vint permissions), vint identities (name, vint id).
 // Texts are vint length and bytes. Version 2, written only if there are sites, appends vint n and n sites (sites/site_role.h).
+// Version 3, written only if a role is limited, appends to that vint n and n times a vint id and a limit (core/data/tag_limit.h).
+// Earlier releases reject it, so they cannot open such a role without its limit.
 void encode_role(const Role& role, ByteWriter& out);
 Role decode_role(ByteReader& in);
 RoleId decode_role_id(ByteReader& in);
+void encode_limit(const TagLimit& limit, ByteWriter& out);
+Result<TagLimit> decode_limit(ByteReader& in);
 void encode_access(const Access& access, ByteWriter& out);
 Result<AccessRef> decode_access(BytesView bytes);
 

@@ -34,7 +34,8 @@ enum class Kind : uint8_t {
   set_entry = 14,
   put_keyspace_with_options = 15,
   put_site = 16,
-  drop_site = 17
+  drop_site = 17,
+  put_limited_role = 18
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -333,8 +334,9 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
     out.sized_bytes(lost->keyspace);
     out.sized_bytes(lost->name);
   } else if (const auto* role = std::get_if<PutRole>(&change)) {
-    out.u8(static_cast<uint8_t>(Kind::put_role));
+    out.u8(static_cast<uint8_t>(role->role.only.is_set() ? Kind::put_limited_role : Kind::put_role));
     encode_role(role->role, out);
+    if (role->role.only.is_set()) encode_limit(role->role.only, out);
   } else if (const auto* left = std::get_if<DropRole>(&change)) {
     out.u8(static_cast<uint8_t>(Kind::drop_role));
     out.unsigned_vint(left->role.raw);
@@ -409,6 +411,11 @@ Result<CatalogChange> decode_change(ByteReader& in) {
     }
     case Kind::put_role:
       return PutRole{decode_role(in)};
+    case Kind::put_limited_role: {
+      PutRole put{decode_role(in)};
+      TRY(put.role.only, decode_limit(in));
+      return put;
+    }
     case Kind::drop_role:
       return DropRole{decode_role_id(in)};
     case Kind::set_permissions: {
@@ -492,6 +499,9 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY_STATUS(check_keyspace_options(command, next.format));
   for (const CatalogChange& change : command.changes)
     if (std::holds_alternative<PutSite>(change)) TRY_STATUS(require_format(next.format, kSiteRolesFormat, "a site"));
+  for (const CatalogChange& change : command.changes)
+    if (const auto* put = std::get_if<PutRole>(&change); put != nullptr && put->role.only.is_set())
+      TRY_STATUS(require_format(next.format, kTagLimitFormat, "a role that is limited to tag values"));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

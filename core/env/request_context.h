@@ -94,6 +94,7 @@ class MemoryShare {
 };
 
 struct RequestContext;
+struct TagLimit;
 
 // Whatever is about to load or copy a large row for a request asks the request's gate first. The gate decides how long the memory stays
 // reserved. Called from any shard's thread.
@@ -117,6 +118,7 @@ struct RequestContext {
   LargeRowGate* large_rows = nullptr;  // null: the caller has accounted for them
   // Set by a read at ONE that had to use a replica with a gap (core/storage/gap.h). Null: the caller cannot warn, so such a read fails.
   std::atomic<bool>* read_despite_gaps = nullptr;
+  const TagLimit* only = nullptr;  // reads yield only these series (core/replication/series/limited_read.h). Null: all
 
   bool holds_answer_memory() const {
     return has_large_answer != nullptr && has_large_answer->load(std::memory_order_relaxed);

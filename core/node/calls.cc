@@ -3,6 +3,7 @@
 
 #include "core/catalog/sites/site_access.h"
 #include "core/node/node.h"
+#include "core/query/limited_access.h"
 
 namespace ringlet {
 
@@ -26,6 +27,8 @@ Status Calls::check(CallKind kind, const Call& call) const {
     const auto action = kind == CallKind::enrol ? SiteRequest::Action::enrol : SiteRequest::Action::call;
     TRY_STATUS(authorize_site(*node_.shards()[call.shard].schema, *site, {action}));
   }
+  if (!call.client.identity.site && node_.processor(call.shard).is_limited(call.client.identity))
+    return refuse_limited(call.client.identity);
   const auto index = static_cast<size_t>(kind);
   if (index >= kCallKinds || !handlers_[index].first)
     return fail(index >= kCallKinds ? Errc::protocol : Errc::config,

@@ -6,6 +6,7 @@
 
 #include "core/catalog/sites/site_access.h"
 #include "core/data/change_log.h"
+#include "core/query/limited_access.h"
 #include "core/query/write_admission.h"
 
 namespace ringlet {
@@ -167,6 +168,14 @@ Status check_site(const PreparedStatement& statement, const Schema& schema, cons
   return authorize_site(schema, *who.site, request);
 }
 
+Status check_limited(const PreparedStatement& statement, const Schema& schema, const Identity& who) {
+  if (const auto* select = std::get_if<cql::SelectPlan>(&statement.plan))
+    return authorize_limited_select(schema, who, select->table()->keyspace, select->table()->name);
+  if (const auto* other = std::get_if<cql::Statement>(&statement.plan))
+    return authorize_limited(*other, schema, who, statement.keyspace);
+  return refuse_limited(who);
+}
+
 }  // namespace
 
 Status authorize_site_read(const cql::BoundSelect& read, const Schema& schema, const SiteLogin& login) {
@@ -181,6 +190,7 @@ Status authorize_site_read(const cql::BoundSelect& read, const Schema& schema, c
 
 Status need(const Schema& schema, const Identity& who, Permission permission, const std::string& resource) {
   if (may(schema, who.role, permission, resource)) return {};
+  if (permission != Permission::select && is_limited(schema, who.role)) return refuse_limited(who);
   return fail(Errc::unauthorized, "User " + who.name + " has no " + std::string(name_of(permission)) +
                                       " permission on " + shown(resource) + " or any of its parents");
 }
@@ -188,6 +198,7 @@ Status need(const Schema& schema, const Identity& who, Permission permission, co
 Status authorize(const PreparedStatement& statement, const Schema& schema, const Identity& who) {
   if (who.site) return check_site(statement, schema, who);
   if (!schema.access || who.role == kNodeItself) return {};
+  if (is_limited(schema, who.role)) return check_limited(statement, schema, who);
   const Asker asker{schema, who, statement.keyspace};
   if (const auto* other = std::get_if<cql::Statement>(&statement.plan)) return check_other(asker, *other);
   if (const auto* select = std::get_if<cql::SelectPlan>(&statement.plan)) return check(asker, *select);

@@ -19,7 +19,9 @@
 #include "core/query/ddl/role_statements.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
+#include "core/query/limited_access.h"
 #include "core/query/origin_warning.h"
+#include "core/query/own_origins.h"
 #include "core/query/paging_state.h"
 #include "core/query/processor_impl.h"
 #include "core/replication/replicas.h"
@@ -243,6 +245,11 @@ const Guardrails* Processor::guardrails_for(const Identity& who) {
 
 Result<std::shared_ptr<PreparedStatement>> Processor::plan_for(const Identity& who, std::string_view text,
                                                                const std::string& keyspace) {
+  // The planner's errors would describe tables that a limited login may not know of.
+  if (is_limited(who)) {
+    TRY(const cql::ParsedStatement parsed, cql::parse_statement(text));
+    TRY_STATUS(authorize_limited(parsed.statement, *schema(), who, keyspace));
+  }
   auto planned = plan(text, keyspace, who.site.get());
   // A site cannot prepare what it may not run, nor fill the audit log with its attempts.
   if (planned && who.site) TRY_STATUS(ringlet::authorize(**planned, *schema(), who));
@@ -260,7 +267,8 @@ Status Processor::authorize(const PreparedStatement& statement, const ClientStat
   const RoleId role = client.identity.role;
   if (statement.allowed.has(role)) return {};
   TRY_STATUS(ringlet::authorize(statement, *schema(), client.identity));
-  if (statement.planned_at == schema()->version && !client.identity.site) statement.allowed.add(role);
+  if (statement.planned_at == schema()->version && !client.identity.site && !is_limited(client.identity))
+    statement.allowed.add(role);
   return {};
 }
 
@@ -281,12 +289,13 @@ OriginsRef& origins_in(QueryProcessor& processor) { return static_cast<Processor
 
 RemovedRows& removed_rows_in(QueryProcessor& processor) { return static_cast<Processor&>(processor).removed_rows(); }
 
-static Task<void> warn_of_removed_rows(RemovedRows& removed, const cql::BoundSelect& select,
+static Task<void> warn_of_removed_rows(RemovedRows& removed, const cql::BoundSelect& select, bool is_limited,
                                        std::vector<std::string>& warnings) {
   const TableRef& table = select.plan->table();
   const Column* const time = series::time_column(*table);
   if (time == nullptr || select.where.nothing) co_return;
-  std::string warning = co_await removed.warning(table, cql::selected_times(*table, *time, select.where));
+  std::string warning = co_await removed.warning(table, cql::selected_times(*table, *time, select.where),
+                                                 is_limited ? std::optional(false) : std::nullopt);
   if (!warning.empty()) warnings.push_back(std::move(warning));
 }
 
@@ -309,6 +318,12 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
   std::atomic<bool> read_despite_gaps{false};
   RequestContext own = with_timeout(context, bound.timeout_ns);
   own.read_despite_gaps = &read_despite_gaps;
+  TagLimit limit = statement.allowed.has(who.role) ? TagLimit{} : limit_of(*schema(), who.role);
+  if (context.only != nullptr) limit.narrow(*context.only);
+  if (limit.is_set()) {
+    own.only = &limit;
+    own.trace = nullptr;
+  }
   CO_TRY(const TableRef table, table_to_read(plan.table(), options.paging_state, *schema()));
   const SelectRequest request{plan,
                               bound,
@@ -322,7 +337,7 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
                               {&services_.coordinator,
                                table,
                                {statement.replication_factor, options.consistency, services_.node.tombstones.fail}},
-                              &kept_scans_};
+                              limit.is_set() ? nullptr : &kept_scans_};  // kept pieces may be another login's
   ReadSize size;
   QueryResult result;
   result.warnings = statement.warnings;
@@ -343,7 +358,9 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
                             services_.snapshots,
                             who.site ? UplinkLister() : services_.uplinks,
                             who.site ? ReadGapLister() : services_.read_gaps};
-    const SchemaRef visible = who.site ? schema_for_site(*schema(), *who.site) : schema();
+    const SchemaRef visible = who.site         ? schema_for_site(*schema(), *who.site)
+                              : limit.is_set() ? schema_for_limited(*schema(), who.role)
+                                               : schema();
     const auto source = system_table_source(*plan.table(), visible, state);
     CO_TRY(result.body, co_await run_select(request, *source, own, result.warnings, size));
   } else {
@@ -357,12 +374,19 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
     if (std::string gap = services_.coordinator.gap_warning(*table); !gap.empty())
       result.warnings.push_back(std::move(gap));
     if (read_despite_gaps) result.warnings.emplace_back(kGapWarning);
-    if (const TableOrigins* const of_table = origins ? origins->of(table->id) : nullptr)
+    const TableOrigins* of_table = origins ? origins->of(table->id) : nullptr;
+    TableOrigins of_own_series;
+    if (of_table != nullptr && limit.is_set()) {
+      CO_TRY(of_own_series,
+             co_await own_origins(*of_table, false, services_.coordinator, table, request.series.options, own));
+      of_table = &of_own_series;
+    }
+    if (of_table != nullptr)
       if (std::string late = origin_warning(*of_table, bound, *std::get<RowsResult>(result.body).metadata);
           !late.empty())
         result.warnings.push_back(std::move(late));
     if ((plan.selection().aggregates() || plan.group_plan() != nullptr) && removed_rows_.has_horizon(*table))
-      co_await warn_of_removed_rows(removed_rows_, bound, result.warnings);
+      co_await warn_of_removed_rows(removed_rows_, bound, limit.is_set(), result.warnings);
   }
   auto& rows = std::get<RowsResult>(result.body);
   rows.metadata_renewed = rows.metadata->id != statement.first_result_id;
@@ -387,7 +411,9 @@ Task<Result<QueryResult>> Processor::administer(const cql::Statement& statement,
     std::optional<Placement> placement;
     if (const KeyspaceRef used = schema()->keyspace(keyspace); used && replicas != nullptr)
       placement.emplace(replicas->ring(), used->replication);
-    CO_TRY(result.body, run_describe(*describe, *schema(), services_.node, keyspace, options.page_size,
+    const SchemaRef visible =
+        is_limited(client.identity) ? schema_for_limited(*schema(), client.identity.role) : schema();
+    CO_TRY(result.body, run_describe(*describe, *visible, services_.node, keyspace, options.page_size,
                                      options.paging_state, placement ? &*placement : nullptr));
     co_return result;
   }

@@ -88,6 +88,7 @@ class QueryProcessor {
   virtual bool wants_login() = 0;
   virtual Task<Result<Identity>> log_in(LoginRequest request) = 0;
   virtual bool is_current(const Identity& identity) = 0;
+  virtual bool is_limited(const Identity& identity) = 0;  // to tag values
   // Who showed a certificate with this identity; none: it is no login, a password may be.
   virtual std::optional<Identity> log_in_by_certificate(const std::string& certificate) = 0;
 
@@ -120,7 +121,8 @@ class QueryProcessor {
                                           const RequestContext& context) = 0;
 
   // A trace for one request, whose context carries it. Call end_trace() once the request was answered: it returns at
-  // once and stores the trace in the background, or drops it while kTracesWritingMax are being stored.
+  // once and stores the trace in the background, or drops it while kTracesWritingMax are being stored. Null for a limited login,
+  // because a trace counts the files of all series.
   virtual std::unique_ptr<Trace> begin_trace(const ClientState& client) = 0;
   virtual void end_trace(std::unique_ptr<Trace> trace) = 0;
 };

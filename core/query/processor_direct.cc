@@ -60,6 +60,7 @@ QueryProcessor::Direct Processor::execute_directly(BytesView id, const QueryOpti
   if (statement.planned_at != schema()->version || !statement.warnings.empty() || !options.names.empty() ||
       options.values.size() != statement.binds.size() || !authorize(statement, client))
     return Direct::declined;
+  if (!statement.allowed.has(client.identity.role)) return Direct::declined;  // a limited login is never remembered
   StatementEvaluation functions(services_.env.clock, home().stamps, *dice_, node_bits_, nullptr);
   const cql::Evaluation evaluation{options.values, functions};
   return entry->point_read ? read_directly(*entry, evaluation, options, client, waiter, rows)

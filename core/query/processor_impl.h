@@ -37,6 +37,7 @@ class Processor final : public QueryProcessor {
   bool wants_login() override { return services_.logins.wanted(*home().schema); }
   Task<Result<Identity>> log_in(LoginRequest request) override { return services_.logins.log_in(std::move(request)); }
   bool is_current(const Identity& identity) override { return ringlet::is_current(identity, *home().schema); }
+  bool is_limited(const Identity& identity) override { return ringlet::is_limited(*home().schema, identity.role); }
   std::optional<Identity> log_in_by_certificate(const std::string& certificate) override;
   Task<Result<QueryResult>> query(std::string_view text, const QueryOptions& options, ClientState& client,
                                   const RequestContext& context) override;

@@ -10,6 +10,7 @@ void trace_request(TraceSink& trace, std::string shown_query, const QueryOptions
 }
 
 std::unique_ptr<Trace> Processor::begin_trace(const ClientState& client) {
+  if (is_limited(client.identity)) return nullptr;
   return std::make_unique<Trace>(services_.env, time_uuid(ticks_of(home().stamps.next()), node_bits_), client.address);
 }
 

@@ -10,6 +10,7 @@
 #include "core/query/deletion_check.h"
 #include "core/query/evaluation.h"
 #include "core/query/guardrail_checks.h"
+#include "core/query/limited_access.h"
 #include "core/query/modify.h"
 #include "core/query/processor_impl.h"
 #include "core/query/retention_rules.h"
@@ -172,6 +173,8 @@ Task<Result<QueryResult>> Processor::batch(const BatchRequest& batch, ClientStat
   const bool has_text = !batch.statements.empty() && !batch.statements.front().prepared;
   StatementRun counted(counts_for(context), services_.env.clock, has_text ? batch.statements.front().what : "a batch");
   counted.is(StatementKind::batch);
+  // A prepared statement is refused below, before any later text is planned.
+  if (has_text && is_limited(client.identity)) CO_TRY_STATUS(counted.passed(Status(refuse_limited(client.identity))));
   std::vector<PreparedRef> statements;
   std::vector<std::vector<BoundValue>> values;
   std::vector<const cql::ModifyPlan*> plans;

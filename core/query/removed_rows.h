@@ -6,6 +6,7 @@
 // Used on one shard's executor.
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -25,7 +26,9 @@ class RemovedRows {
   RemovedRows(Shards& shards, ShardId home, const Clock& clock) : shards_(shards), home_(home), clock_(clock) {}
 
   bool has_horizon(const Table& table) const { return horizons()->of(table.id) != kNoTimestamp; }
-  Task<std::string> warning(TableRef table, series::Window times);  // in milliseconds. Empty: there is none
+  // The times are milliseconds. Empty: there is none. For a limited login, no other series may decide: `has_own_rows` then says whether it is
+  // known to have rows at these times, and the horizon is taken to have removed some.
+  Task<std::string> warning(TableRef table, series::Window times, std::optional<bool> has_own_rows = {});
 
  private:
   const HorizonsRef& horizons() const { return shards_[home_].horizons.current; }

@@ -545,7 +545,8 @@ Task<Result<RowsResult>> run_select(const SelectRequest& asked, ReadSource& sour
     const auto reader =
         (has_group_plan ? make_grouped_select : make_scanned_select)(request, source, context, scan ? &*scan : nullptr);
     std::optional<TableWatch> watch;  // a page may take several scans
-    if (scan || may_list_matches(request)) watch.emplace(request.series.coordinator->shards(), request.series.table);
+    if (scan || may_list_matches(request) || (context.only != nullptr && !request.plan.table()->is_virtual))
+      watch.emplace(request.series.coordinator->shards(), request.series.table);
     auto result = co_await reader->run();
     if (watch && (!watch->check() || (!result && result.error().code == Errc::schema_conflict))) {
       request.lists_matches = false;
@@ -558,7 +559,8 @@ Task<Result<RowsResult>> run_select(const SelectRequest& asked, ReadSource& sour
   }
   for (;; request.lists_matches = false) {
     std::optional<TableWatch> watch;  // the listed partitions are read one by one
-    if (may_list_matches(request)) watch.emplace(request.series.coordinator->shards(), request.series.table);
+    if (may_list_matches(request) || (context.only != nullptr && !request.plan.table()->is_virtual))
+      watch.emplace(request.series.coordinator->shards(), request.series.table);
     SelectRun run(request, source, context);
     auto result = co_await run.run();
     if (!watch || watch->check()) co_return report(std::move(result), run);

@@ -18,6 +18,7 @@
 #include "core/replication/replicated_count.h"
 #include "core/replication/replicated_read.h"
 #include "core/replication/replicated_write.h"
+#include "core/replication/series/limited_read.h"
 #include "core/replication/series/table_watch.h"
 #include "core/replication/stalled_nodes.h"
 #include "core/replication/telemetry_placement.h"
@@ -261,6 +262,13 @@ Task<Result<std::unique_ptr<CoordinatedRead>>> Coordinator::read(const Table& ta
                                                                  uint32_t rows_hint, const RequestContext& context) {
   MUST(home().executor.is_current());
   CO_TRY_STATUS(check_read(level, replication_factor, alive()));
+  if (context.only != nullptr) [[unlikely]] {
+    TableRef current = home().schema->table(table.id);
+    if (!current)
+      co_return fail(Errc::invalid, "the table " + table.name + " was dropped or replaced: run the query again");
+    co_return co_await read_limited_rows(*this, std::move(current), range, {replication_factor, level}, rows_hint,
+                                         context);
+  }
   if (replicas_ && is_trace_table(table.id))
     co_return read_from_replicas(*replicas_, nullptr, table.id, range, Consistency::one, rows_hint);
   PlacementRef placement = placement_of(table.id);

@@ -48,7 +48,8 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
       snapshots_(node),
       process_(std::move(process)),
       relay_(node),
-      routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); }) {
+      routes_([this](const Request& request, Need need) { return gate_.let_in(request, need); },
+              [&node](const Identity& who) { return is_limited(*node.catalog().schema(), who.role); }) {
   const auto audit = [&log = node.env().log](const RouteSpec& spec, const Request& request, const Identity& who,
                                              const Response& response) {
     const std::string text = audit_text(spec, request, who, response);

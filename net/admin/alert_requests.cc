@@ -7,10 +7,12 @@
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
 #include "core/features/alerts/edits.h"
+#include "core/features/alerts/own_alerts.h"
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/sites/site_list.h"
 #include "core/node/node.h"
 #include "core/query/authorization.h"
+#include "core/query/limited_access.h"
 #include "net/admin/alert_json.h"
 #include "net/admin/answers.h"
 #include "net/admin/destination_requests.h"
@@ -96,6 +98,28 @@ void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& ov
   for (alerts::DestinationStatus& destination : overview.destinations) destination.hide_details();
 }
 
+alerts::MayReadTable readable_by_limited(SchemaRef schema, RoleId role) {
+  return [schema = std::move(schema), role](const alerts::Rule& rule) {
+    const TableRef table = schema->table(rule.keyspace, rule.table);
+    return table && may_read_limited(*schema, role, *table);
+  };
+}
+
+Task<Result<std::string>> limited_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
+  const SchemaRef schema = node.catalog().schema();
+  const TagLimit limit = limit_of(*schema, who.role);
+  const alerts::MayReadTable may_read = readable_by_limited(schema, who.role);
+  if (action == AlertAction::history) {
+    const size_t count = count_of(call.query, "limit").value_or(kAlertHistoryDefault);
+    CO_TRY(auto changes, co_await alerts::own_history(node, string_of(call.query, "rule"), count, limit, may_read));
+    co_return alert_history_json(std::move(changes));
+  }
+  if (action != AlertAction::list) co_return refuse_limited(who);
+  auto& service = node.service<alerts::Alerts>();
+  const alerts::Overview all = co_await service.overview();
+  co_return alerts_json(alerts::own_overview(service, all, limit, may_read), std::nullopt);
+}
+
 Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries& entries, AlertAction action,
                                   const std::string& name, const JsonBody& body) {
   const bool changes = flag_of(body, "change").value_or(false);
@@ -141,6 +165,8 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
 Task<Response> answer_alerts(Node& node, AlertAction action, const Call& call, const Identity& who) {
   if (node.find_service<alerts::Alerts>() == nullptr)
     co_return refuse(409, "this node runs no alerts: ask a data node");
+  if (is_limited(*node.catalog().schema(), who.role))
+    co_return answer(co_await limited_alerts(node, action, call, who));
   if (action == AlertAction::history) co_return answer(co_await alert_history(node, call, who));
   co_return answer(co_await act_on_alerts(node, action, call, who));
 }
@@ -179,6 +205,7 @@ void add_alert_requests(Routes& routes, Node& node) {
   const SetupKind kind = alert_rule_kind();
   const auto add = [&](AlertAction action, RouteSpec spec) {
     if (spec.method != "GET") spec.strict().hides_rejected_input();
+    if (spec.method == "GET") spec.for_limited_logins();
     routes.add_for_caller(std::move(spec), [&node, action](const Call& call, const Identity& who) {
       return answer_alerts(node, action, call, who);
     });

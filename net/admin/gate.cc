@@ -170,6 +170,7 @@ Response Gate::tell(const Request& request) {
                             {"role", session->identity.name},
                             {"administrator", is_superuser(*schema, session->identity.role)},
                             {"may_create", may_create_tables(*schema, session->identity.role)},
+                            {"only", limit_of(*schema, session->identity.role).pairs()},
                             {"token", session->token}})};
 }
 

@@ -19,7 +19,9 @@ namespace {
 
 constexpr const char *kTilesPath = "/api/v1/overview/tiles", *kDisplayLinksPath = "/api/v1/overview/links";
 
-constexpr Field kDisplayLinkMembers[] = {{"name", field::string.required()}, {"created_ms", field::number.required()}};
+constexpr Field kDisplayLinkMembers[] = {{"name", field::string.required()},
+                                         {"created_ms", field::number.required()},
+                                         {"only", field::string.list().required()}};
 constexpr Shape kDisplayLinkShape{"DisplayLink", kDisplayLinkMembers};
 constexpr Field kDisplayLinksMembers[] = {{"links", field::object(kDisplayLinkShape).list().required()},
                                           {"token", field::string}};
@@ -53,16 +55,23 @@ constexpr Editing<overview::Tile> kTileEditing{
 
 using OverviewHandler = Task<Response> (*)(Node&, const Call&, RoleId);
 
-Task<Response> show_overview(Node& node, const Call& /*call*/, RoleId role) {
-  auto& board = node.service<overview::Board>();
+Task<Response> show_board(Node& node, RoleId role, TagLimit only) {
+  auto& shared = node.service<overview::Board>();
+  const auto limited = only.is_set() ? shared.limited_to(only) : std::shared_ptr<overview::Board>();
+  if (!limited) co_return refuse(limited.error());
+  overview::Board& board = only.is_set() ? **limited : shared;
   co_await board.refresh();
   co_return Response{.body = overview_json(board.view(role), node.env().clock.wall().raw / 1000)};
 }
 
+Task<Response> show_overview(Node& node, const Call& /*call*/, RoleId role) {
+  return show_board(node, role, limit_of(*node.catalog().schema(), role));
+}
+
 Task<Response> show_display(Node& node, const Call& call, RoleId /*role*/) {
-  if (!overview::opens_display(*node.catalog().entries(), string_of(call.body, "token")))
-    co_return refuse(403, "this display link is unknown or revoked: ask an administrator for a new one");
-  co_return co_await show_overview(node, call, kNodeItself);
+  const auto link = overview::link_of_secret(*node.catalog().entries(), string_of(call.body, "token"));
+  if (!link) co_return refuse(403, "this display link is unknown or revoked: ask an administrator for a new one");
+  co_return co_await show_board(node, kNodeItself, link->only);
 }
 
 Result<SetEntry> plan_tile_change(const Call& call, const CatalogEntries& entries, FormatVersion active) {
@@ -95,10 +104,12 @@ Task<Response> act_on_display_links(Node& node, const Call& call, RoleId /*role*
   Catalog& catalog = node.catalog();
   const bool creates = call.spec.method == "POST";
   const std::string secret = creates ? to_hex(node.env().rng.secret(overview::kLinkRandomBytes)) : "";
-  EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) {
+  EntryPlan plan = [&](const Schema&, const CatalogEntries& entries) -> Result<SetEntry> {
     const std::string name = string_of(call.body, "name");
     if (!creates) return overview::plan_link_removal(entries, name);
-    return overview::plan_link(entries, catalog.format(), name, overview::link_for(secret, node.env().clock.wall()));
+    overview::DisplayLink link = overview::link_for(secret, node.env().clock.wall());
+    TRY(link.only, limit_of_pairs(strings_of(call.body, "only")));
+    return overview::plan_link(entries, catalog.format(), name, link);
   };
   if (call.spec.method != "GET")
     if (const Status changed = co_await change_entry(catalog, "a display link", std::move(plan)); !changed)
@@ -109,6 +120,7 @@ Task<Response> act_on_display_links(Node& node, const Call& call, RoleId /*role*
     JsonBody& one = json["links"].emplace_back();
     one["name"] = name;
     one["created_ms"] = link.created.raw / 1000;
+    one["only"] = link.only.pairs();
   }
   if (creates) json["token"] = secret;
   co_return Response{.body = dump(json)};
@@ -164,6 +176,7 @@ void add_overview_requests(Routes& routes, Node& node) {
   };
   add(act_on_tiles, RouteSpec("GET", kTilesPath, Need::login, "Lists the tiles of the tables that the caller may read.")
                         .responds(kind.listing)
+                        .for_limited_logins()
                         .returns("`tiles` in the order of the page, each with its settings, and an `error` if it does "
                                  "not fit the schema."));
   add(act_on_tiles, kind.add_route("Adds a tile. Its table need not exist yet.").strict());
@@ -171,6 +184,7 @@ void add_overview_requests(Routes& routes, Node& node) {
       RouteSpec("GET", "/api/v1/overview", Need::login,
                 "Returns what the [Overview](console.md#show-the-plant-on-one-page) shows to the caller.")
           .responds(field::object(kOverviewShape))
+          .for_limited_logins()
           .returns(
               "`now_ms` and `tiles`, each with `name`, `label`, `unit`, `read_ms` (null until it has been read), "
               "`error`, "
@@ -181,9 +195,12 @@ void add_overview_requests(Routes& routes, Node& node) {
   add(act_on_tiles, kind.remove_route("Removes a tile.").strict());
   add(act_on_display_links, RouteSpec("GET", kDisplayLinksPath, Need::administrator, "Lists the display links.")
                                 .responds(field::object(kDisplayLinksShape))
-                                .returns("`links`, each with `name` and `created_ms`."));
+                                .returns("`links`, each with `name`, `created_ms` and `only`."));
   add(act_on_display_links,
-      display_link_spec("POST", "Creates a link that shows all tiles without a login.")
+      display_link_spec("POST", "Creates a link that shows tiles without a login.")
+          .field("only", field::string.list(),
+                 "[Limits the link](security.md#keep-customers-apart) to these tag values, each as `TAG=VALUE`. "
+                 "Default: all series.")
           .returns("The same as GET, and `token`, which cannot be shown again. The link is `/#/display/TOKEN`."));
   add(show_display, RouteSpec("POST", "/api/v1/overview/display", Need::nothing, "Returns what a display link shows.")
                         .field("token", field::string.required(), "The link's secret.")

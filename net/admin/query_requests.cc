@@ -290,6 +290,7 @@ void add_query_requests(Routes& routes, Node& node) {
           .field("trace", field::boolean, "Include a trace of the execution.")
           .example(R"({"text": "SELECT cluster_name FROM system.local WHERE key = ?", "values": ["local"]})")
           .parses_own_input()
+          .for_limited_logins()
           .returns("`columns` (each with `name` and `type`) and `rows`. In the format `text`, a value is null or a "
                    "string as `ringlet export` writes it, so that no number loses precision. The other formats have "
                    "the values of `SELECT JSON`, in which NaN and the infinities are null, with timestamp columns in "

@@ -40,6 +40,7 @@ Task<Response> show_reference(const Routes& routes) {
                               {"path", spec->path},
                               {"access", kNeedNames[static_cast<size_t>(spec->need)]},
                               {"devices", spec->device_filter != nullptr},
+                              {"limited_logins", spec->admits_limited},
                               {"exposure", kExposureNames[static_cast<size_t>(spec->exposure)]},
                               {"help", spec->help},
                               {"parameters", inputs_json(spec->parameters)},

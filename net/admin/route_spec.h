@@ -92,6 +92,12 @@ struct RouteSpec {
   bool admits_device(const Request& request) const { return device_filter != nullptr && device_filter(request); }
   static bool any_request(const Request&) { return true; }
 
+  // Opens the route to logins that are limited to tag values. Its handler must show nothing of other series or of the node.
+  RouteSpec& for_limited_logins() {
+    admits_limited = true;
+    return *this;
+  }
+
   RouteSpec& streams_body() {  // the handler reads Request::streamed
     is_streamed = true;
     return *this;
@@ -115,6 +121,7 @@ struct RouteSpec {
   std::string_view body_type;
   const BodyCondition* strict_if = nullptr;
   bool is_streamed = false, takes_any_body = false, has_own_parser = false, logs_rejected_input = true;
+  bool admits_limited = false;
   void (*adapt)(Response&) = nullptr;
   bool (*device_filter)(const Request&) = nullptr;
 };

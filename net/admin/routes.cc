@@ -7,6 +7,7 @@
 #include "core/base/ascii.h"
 #include "core/base/json.h"
 #include "core/base/must.h"
+#include "core/query/limited_access.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 
@@ -121,6 +122,7 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
   const Need need = spec.need == Need::login && spec.admits_device(request) ? Need::login_or_device : spec.need;
   const auto who = co_await let_in_(request, need);
   if (!who) co_return who.error();
+  if (!spec.admits_limited && is_limited_ && is_limited_(*who)) co_return refuse(refuse_limited(*who).error());
   const auto is_prefix = [&route](const std::string& prefix) { return route.path.starts_with(prefix); };
   if (spec.method != "GET" && !changeable_.empty() && std::ranges::none_of(changeable_, is_prefix))
     co_return refuse(409, limit_reason_);

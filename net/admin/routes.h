@@ -6,7 +6,7 @@
 //   - nobody gets to a handler whom the gate has not let in (gate.h)
 //   - every route but the web console's files has a RouteSpec, which states who may call it and documents it
 //   - a request that does not fit its RouteSpec gets 400, and reaches no handler
-//   - a device token is accepted only where the RouteSpec says so
+//   - a device token, or a login that is limited to tag values, is accepted only where the RouteSpec says so
 //   - a path that ends with a slash, but for "/" itself, stands for all below it
 //   - GET answers HEAD, too; another method of a known path is 405 and names what is allowed, an unknown path 404
 // Each group of requests has a file of its own, with a function that adds its routes; admin_api.cc calls them all.
@@ -37,7 +37,9 @@ class Routes {
   using CallHandler = std::function<Task<Response>(const Call&)>;
   using LetIn = std::function<Task<std::expected<Identity, Response>>(const Request&, Need)>;
   using CallersHandler = std::function<Task<Response>(const Call&, const Identity&)>;  // both outlive the task
-  explicit Routes(LetIn let_in) : let_in_(std::move(let_in)) {}
+  using IsLimited = std::function<bool(const Identity&)>;                              // null: no caller has a role
+  explicit Routes(LetIn let_in, IsLimited is_limited = nullptr)
+      : let_in_(std::move(let_in)), is_limited_(std::move(is_limited)) {}
 
   // Before the first request. The handler, and what it refers to, outlive every request.
   void add(RouteSpec spec, CallHandler handler);
@@ -76,6 +78,7 @@ class Routes {
   Task<Response> call(const Route& route, const Request& request, Exposure exposure) const;
 
   const LetIn let_in_;
+  const IsLimited is_limited_;
   std::vector<Route> routes_;
   std::vector<std::string> hosts_;
   std::vector<std::string> changeable_;  // empty: every path

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/data/json_object.h"
+#include "core/query/limited_access.h"
 #include "core/query/system/system_schema_rows.h"
 #include "core/query/system/system_tables.h"
 #include "core/query/write_admission.h"
@@ -117,7 +118,8 @@ std::string schema_table_json(const Table& table, bool may_modify) {
 }
 
 Task<Response> show_schema(Node& node, const Call& call, const Identity& who) {
-  const SchemaRef schema = with_system_keyspaces(node.catalog().schema());
+  const SchemaRef all = node.catalog().schema();
+  const SchemaRef schema = is_limited(*all, who.role) ? schema_for_limited(*all, who.role) : with_system_keyspaces(all);
   const std::string wanted_keyspace = string_of(call.query, "keyspace"), from = string_of(call.query, "from"),
                     wanted_tables = ',' + string_of(call.query, "tables") + ',';
   std::string tables, next;
@@ -151,6 +153,7 @@ void add_schema_requests(Routes& routes, Node& node) {
           .parameter("tables", field::string, "Only the tables with these names, separated by commas.")
           .parameter("from", field::string, "`next` of the previous page.")
           .responds(field::object(kSchemaPageShape))
+          .for_limited_logins()
           .returns("`tables`, and `next`, which is null on the last page. A table has `columns`, `may_modify` for the "
                    "caller's role, and `series`, which names the columns of the `time`, the `key`, the `buckets`, the "
                    "`tags` and the `fields`. In each row, a field has the first value among its `numbers`."),

@@ -80,7 +80,7 @@ ByteWriter* Session::begin_event(bool wanted) {
 }
 
 void Session::announce(const SchemaChange& change) {
-  ByteWriter* out = begin_event(wants_schema_changes_);
+  ByteWriter* out = begin_event(wants_schema_changes_ && !host_.processor.is_limited(client_.identity));
   if (out == nullptr) return;
   write_schema_change_event(change, version_, *out);
   writer_.end();

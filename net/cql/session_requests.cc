@@ -316,6 +316,7 @@ Task<void> Session::end_large_request() {
 
 void Session::begin_trace(RequestInFlight& request) {
   request.trace = host_.processor.begin_trace(client_);
+  if (!request.trace) return;
   switch (request.header.opcode()) {
     case Opcode::prepare:
       return request.trace->request("Preparing CQL3 query");

@@ -52,7 +52,11 @@ void Connection::abandon() {
 
 void Connection::check_deadlines() {
   if (is_overdue()) abandon();
-  if (is_logged_in() && !has_current_login()) end(Reason::not_authorized);
+  if (is_logged_in() && (!has_current_login() || has_limited_login())) end(Reason::not_authorized);
+}
+
+bool Connection::has_limited_login() const {
+  return is_limited(*host_.node.catalog().schema(), publisher_.writer.identity.role);
 }
 
 bool Connection::has_current_login() {
@@ -98,6 +102,10 @@ Task<Result<Reason>> Connection::connect(const Packet& packet) {
     reason = Reason::bad_authentication_method;
   else
     reason = co_await log_in(request);
+  if (reason == Reason::success && has_limited_login()) {
+    warn("its role is limited to tag values, and such a role never writes: use another one");
+    reason = Reason::not_authorized;
+  }
   constexpr size_t kIdRandomBytes = 8;
   publisher_.client_id =
       needs_id ? "ringlet" + to_hex(host_.node.env().rng.secret(kIdRandomBytes)) : std::string(request.client_id);

@@ -1,4 +1,5 @@
 // A tile on one series and column of k.t, which meets all that happens to that table. The model judges the time of its latest value.
+// Every other audit looks at it as a viewer who is limited to that series.
 #include "core/catalog/catalog_retry.h"
 #include "core/features/overview/board.h"
 #include "tests/sim/combined_features.h"
@@ -21,6 +22,7 @@ class OverviewFeature final : public Feature {
   Task<void> audit(bool /*is_last*/) override {
     if (series_.empty() || !scene_.model.columns.contains(column_)) co_return;
     const int64_t began = scene_.now();
+    is_limited_ = !is_limited_;
     for (int tries = 0; tries < 40 && !is_read_since(began); ++tries) {
       co_await scene_.sleep(tries == 0 ? millis(2) : seconds(2));
       std::ignore = co_await scene_.ask([this](Node& node) { return look(node); });
@@ -73,7 +75,9 @@ class OverviewFeature final : public Feature {
   }
 
   Task<Status> look(Node& node) {
-    auto& board = node.service<overview::Board>();
+    auto& shared = node.service<overview::Board>();
+    CO_TRY(const auto limited, shared.limited_to({{{scene_.key(), {series_}}}}));
+    overview::Board& board = is_limited_ ? *limited : shared;
     co_await board.refresh();
     const auto views = board.view(kNodeItself);
     view_ = views.empty() ? overview::TileView{.error = "the tile is gone"} : views[0];
@@ -83,6 +87,7 @@ class OverviewFeature final : public Feature {
   Scene& scene_;
   std::string series_, column_;
   overview::TileView view_;
+  bool is_limited_ = false;
 };
 
 }  // namespace

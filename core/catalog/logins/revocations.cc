@@ -57,6 +57,8 @@ std::map<Fact, std::string> access_facts(const CatalogState& state) {
     add({"role", name});
     if (role.login) add({"login", name});
     if (role.superuser) add({"superuser", name});
+    if (role.only.is_set()) add({"limited", name});
+    if (role.only.is_set()) add({"only", name, role.only.text()});
     facts[fact_of({"password", name})] = role.password;
     for (const RoleId held : role.member_of) add({"member", name, names[held]});
   }

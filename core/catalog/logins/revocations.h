@@ -25,7 +25,8 @@ inline constexpr const char* kRevocationsEntry = "setup/revoked";
 inline constexpr size_t kRevocationsMax = 4096;  // older ones are forgotten, but grants and the rest each keep half
 
 // The hash of some words. The words for access are frozen:
-//   role NAME, login NAME, superuser NAME, password NAME, member NAME ROLE, identity NAME IDENTITY, grant NAME RESOURCE PERMISSION, token HASH
+//   role NAME, login NAME, superuser NAME, password NAME, member NAME ROLE, identity NAME IDENTITY, grant NAME RESOURCE PERMISSION, token HASH,
+//   limited NAME, only NAME LIMIT
 using Fact = uint64_t;
 Fact fact_of(std::initializer_list<std::string_view> words);
 // All that hold. The value is the stored password for that fact, "grant" for a grant, and otherwise empty.

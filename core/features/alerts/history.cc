@@ -121,4 +121,35 @@ Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, siz
   co_return newest.take();
 }
 
+// Many changes can have one time, so after each page the rest of its last time is read by key.
+Task<Result<std::vector<Change>>> read_history_where(Node& node, std::vector<Rule> rules, size_t limit,
+                                                     std::function<bool(const Change&)> is_wanted) {
+  constexpr size_t kPageRows = 256;
+  NewestChanges newest(limit);
+  if (!has_table(node)) co_return newest.take();
+  LevelFallback fallback;
+  for (const Rule& rule : rules) {
+    Change last{.time_ms = INT64_MAX};
+    for (bool is_within_time = false, has_more = true; has_more;) {
+      const int64_t after_ms = std::max(newest.needed_after_ms(), rule.created_ms - 1);
+      std::vector<Bytes> values{rule.name, word_bytes(static_cast<uint64_t>(last.time_ms)),
+                                is_within_time ? last.key : word_bytes(static_cast<uint64_t>(after_ms))};
+      std::string text =
+          std::string(
+              "SELECT time, key, series, state, text, muted, value FROM ringlet_alerts.history WHERE rule = ? AND ") +
+          (is_within_time ? "time = ? AND key > ?" : "time < ? AND time > ?") + " LIMIT " + std::to_string(kPageRows);
+      CO_TRY(const std::vector<Bytes> cells, co_await select(node, std::move(text), std::move(values), fallback));
+      for (size_t at = 0; at + kSelectedColumns <= cells.size(); at += kSelectedColumns) {
+        last = change_in(rule.name, std::span(cells).subspan(at));
+        if (is_wanted(last)) newest.add(last);
+      }
+      const bool is_full = cells.size() == kPageRows * kSelectedColumns;
+      has_more = is_full || is_within_time;
+      is_within_time = is_full;
+      co_await Executor::current()->yield_if_due();
+    }
+  }
+  co_return newest.take();
+}
+
 }  // namespace ringlet::alerts

@@ -23,5 +23,8 @@ class NewestChanges {
 
 Task<Status> write_history(Node& node, Ledger& ledger);  // also creates the table
 Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, size_t limit);
+// The newest changes that are wanted, of these rules since they were last replaced.
+Task<Result<std::vector<Change>>> read_history_where(Node& node, std::vector<Rule> rules, size_t limit,
+                                                     std::function<bool(const Change&)> is_wanted);
 
 }  // namespace ringlet::alerts

@@ -6,6 +6,8 @@
 
 #include "core/base/must.h"
 #include "core/base/numbers.h"
+#include "core/base/utf8.h"
+#include "core/catalog/logins/revocations.h"
 #include "core/catalog/sites/site_role.h"
 #include "core/data/keyspace_retention.h"
 #include "core/data/own_telemetry.h"
@@ -58,6 +60,48 @@ bool resource_exists(std::string_view resource, const Schema& schema, const Acce
   return schema.table(keyspace, rest.substr(keyspace.size() + 1)) != nullptr;
 }
 
+// Why a role that this ring lacks cannot be restored without losing a limit. Null: it can.
+const char* limit_obstacle(const Role& role, const Access& backup, const Access& now, const Revocations& revoked,
+                           FormatVersion active) {
+  for (const RoleId id : backup.held_by(role.id)) {
+    const Role& held = *backup.find(id);
+    const Role* existing = now.find(held.name);
+    const TagLimit limit = backup.limit_of(id);
+    if (limit.is_set() && active < kTagLimitFormat)
+      return "it is limited to tag values: run `ringlet ring finalize`, and restore again";
+    if (existing != nullptr && !now.limit_of(existing->id).is_within(limit))
+      return "its limit comes from a role that this ring has without that limit: add it again with `ringlet role add "
+             "--only`";
+    if (existing == nullptr && !held.only.is_set() &&
+        std::ranges::count(revoked, fact_of({"limited", held.name}), &Revocation::fact) > 0)
+      return "this ring has given it a limit that the backup lacks: add it again with `ringlet role add --only`";
+  }
+  return nullptr;
+}
+
+// The backup's roles without those that would open with less of a limit than they had.
+Access without_lost_limits(const Access& backup, const Schema& schema, const CatalogEntries& entries,
+                           FormatVersion active, std::vector<std::string>& notes) {
+  constexpr size_t kNamedMax = 10;
+  const Access none;
+  const Access& now = schema.access ? *schema.access : none;
+  const Revocations revoked = revocations_in(entries).value_or(Revocations{});
+  Access kept = backup;
+  size_t skipped = 0;
+  for (const auto& [name, role] : backup.roles) {
+    if (now.find(name) != nullptr) {  // it stays as it is, and this limit only decides about its tokens
+      kept.roles[name].only = backup.limit_of(role.id);
+      continue;
+    }
+    const char* const why = limit_obstacle(role, backup, now, revoked, active);
+    if (why == nullptr) continue;
+    kept.roles.erase(name);
+    if (++skipped <= kNamedMax) notes.push_back("the role " + printable(name) + " was not restored, because " + why);
+  }
+  if (skipped > kNamedMax) notes.push_back("likewise for " + counted(skipped - kNamedMax, "more role"));
+  return kept;
+}
+
 // Returns the new ID of each role that gets its tokens back, by its ID in the backup: those that it creates, or all in a take-over.
 std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, bool takes_over,
                                     std::vector<CatalogChange>& changes, std::vector<std::string>& notes) {
@@ -93,7 +137,10 @@ std::map<RoleId, RoleId> plan_roles(const Access& backup, const Schema& schema, 
                     (schema.access ? "" : "; a login is required from now on"));
   if (const size_t kept = backup.roles.size() - created.size(); kept > 0)
     notes.push_back("left " + counted(kept, "existing role") + " unchanged, including passwords and grants");
-  if (!takes_over) std::erase_if(ids, [&created](const auto& id) { return !created.contains(id.first); });
+  std::erase_if(ids, [&](const auto& id) {
+    return !created.contains(id.first) &&
+           (!takes_over || !now.limit_of(id.second).is_within(backup.limit_of(id.first)));
+  });
   return ids;
 }
 
@@ -259,7 +306,8 @@ CatalogCommand plan_settings_restore(EntryKinds kinds, const BackupManifest& bac
   const bool is_full = backup.head.whole && job.request.keyspace.empty();
   std::map<RoleId, RoleId> new_roles;
   if (is_full && job.with_roles && backup.access) {
-    new_roles = plan_roles(*backup.access, schema, job.takes_over, command.changes, notes);
+    new_roles = plan_roles(without_lost_limits(*backup.access, schema, entries, active, notes), schema, job.takes_over,
+                           command.changes, notes);
     plan_sites(*backup.access, schema, active, command.changes, notes);
   } else {
     const char* why = !is_full          ? "only a full restore of a full backup has them"

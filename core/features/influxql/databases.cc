@@ -6,6 +6,7 @@
 
 #include "core/data/original_names.h"
 #include "core/features/ingest/schema/names.h"
+#include "core/query/limited_access.h"
 
 namespace ringlet::influxql {
 
@@ -17,6 +18,9 @@ bool has_permission(const Schema& schema, const Identity& who, const std::string
 bool is_visible(const Schema& schema, const Identity& who, const std::string& name) {
   const auto keyspace = schema.keyspace(name);
   if (!keyspace || is_system_keyspace(name)) return false;
+  if (is_limited(schema, who.role))
+    return std::ranges::any_of(keyspace->tables,
+                               [&](const auto& table) { return may_read_limited(schema, who.role, *table.second); });
   return has_permission(schema, who, all_tables_resource(name)) ||
          std::ranges::any_of(keyspace->tables, [&](const auto& table) {
            return has_permission(schema, who, table_resource(name, table.first));

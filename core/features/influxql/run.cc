@@ -9,7 +9,9 @@
 #include "core/features/ingest/service/ingest.h"
 #include "core/influxql/time_range.h"
 #include "core/node/node.h"
+#include "core/query/own_origins.h"
 #include "core/query/removed_rows.h"
+#include "core/replication/series/level_fallback.h"
 
 namespace ringlet::influxql {
 namespace {
@@ -27,7 +29,7 @@ Task<Time> statement_time(Node& node, const RunOptions& options, const RequestCo
 
 // Raw points show where they begin, and last() does not depend on older ones.
 Task<void> add_removal_warnings(RemovedRows& removed, const Plan& plan, Window outer, bool is_aggregated,
-                                std::string& warnings) {
+                                bool is_limited, std::string& warnings) {
   constexpr size_t kWarningBytesMax = 4096;  // a pattern can match many measurements
   const auto in_millis = [](Time time) { return time == INT64_MIN ? time : time / 1'000'000; };
   const Window times = overlap(plan.times, outer);
@@ -37,11 +39,28 @@ Task<void> add_removal_warnings(RemovedRows& removed, const Plan& plan, Window o
   for (const Measurement* measurement : plan.measurements) {
     if (!is_aggregated || !removed.has_horizon(*measurement->table) || warnings.size() > kWarningBytesMax) continue;
     const std::string warning =
-        co_await removed.warning(measurement->table, {in_millis(times.first), in_millis(times.last)});
+        co_await removed.warning(measurement->table, {in_millis(times.first), in_millis(times.last)},
+                                 is_limited ? std::optional(false) : std::nullopt);
     if (!warnings.contains(warning)) warnings.append(warnings.empty() ? "" : ". ").append(warning);
   }
   for (const Plan& inner : plan.subqueries)
-    co_await add_removal_warnings(removed, inner, times, is_aggregated, warnings);
+    co_await add_removal_warnings(removed, inner, times, is_aggregated, is_limited, warnings);
+}
+
+// Copies into `own` what a limited login may know of the origins of the plan's tables.
+Task<Status> find_own_origins(const Execution& execution, const Origins& all, const Plan& plan, Origins& own) {
+  const RunOptions& options = execution.options;
+  for (const Measurement* measurement : plan.measurements) {
+    const TableRef& table = measurement->table;
+    if (all.of(table->id) == nullptr || own.of(table->id) != nullptr) continue;
+    const SeriesReadOptions reading{replication_factor(execution.schema->keyspace(table->keyspace)->replication),
+                                    options.fallback != nullptr ? options.fallback->lowest : options.level};
+    CO_TRY(own.tables[table->id],
+           co_await own_origins(*all.of(table->id), false, execution.node.coordinator(options.shard), table, reading,
+                                execution.context));
+  }
+  for (const Plan& inner : plan.subqueries) CO_TRY_STATUS(co_await find_own_origins(execution, all, inner, own));
+  co_return Status{};
 }
 
 }  // namespace
@@ -60,7 +79,11 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
   MUST(!statement.changes_schema() && !statement.deletes());
   if (statement.kind == Kind::unsupported) co_return invalid(statement.advice);
   const Time now = co_await statement_time(node, options, context);
-  Execution execution{node, node.shards()[options.shard].schema, options, context, now};
+  const SchemaRef schema = node.shards()[options.shard].schema;
+  const TagLimit limit = limit_of(*schema, options.who.role);
+  RequestContext limited = context;
+  limited.only = &limit;
+  Execution execution{node, schema, options, limit.is_set() ? limited : context, now};
   const std::string& database = statement.database.empty() ? options.database : statement.database;
   if (statement.kind == Kind::show_databases) co_return co_await show_databases(execution, sink);
   if (statement.kind == Kind::show_policies) co_return co_await show_policies(execution, database, sink);
@@ -68,10 +91,14 @@ Task<Status> run(Node& node, const Statement& statement, const RunOptions& optio
   const bool is_show = query.kind != Query::Kind::select;
   SchemaMeasurements measurements(*execution.schema, options.who, database, options.policy, is_show);
   CO_TRY(const Plan plan, plan_query(query, measurements, now));
-  if (const OriginsRef& origins = origins_in(node.processor(options.shard)); origins && options.warnings && !is_show)
-    add_origin_warnings(*origins, plan, *options.warnings);
+  if (const OriginsRef origins = origins_in(node.processor(options.shard)); origins && options.warnings && !is_show) {
+    Origins own;
+    if (limit.is_set()) CO_TRY_STATUS(co_await find_own_origins(execution, *origins, plan, own));
+    add_origin_warnings(limit.is_set() ? own : *origins, plan, *options.warnings);
+  }
   if (options.warnings != nullptr && !is_show)
-    co_await add_removal_warnings(removed_rows_in(node.processor(options.shard)), plan, {}, false, *options.warnings);
+    co_await add_removal_warnings(removed_rows_in(node.processor(options.shard)), plan, {}, false, limit.is_set(),
+                                  *options.warnings);
   co_return co_await (is_show ? show_contents(execution, query, plan, sink) : run_select(execution, plan, sink));
 }
 

@@ -1,9 +1,10 @@
-// Without a condition, measurements and keys come from the schema, and no table is read.
+// Without a condition, measurements and keys come from the schema, and no table is read. For a limited login, its own series decide.
 #include "core/features/influxql/show.h"
 
 #include "core/features/influxql/databases.h"
 #include "core/features/influxql/live_tag_values.h"
 #include "core/features/influxql/measurements.h"
+#include "core/features/influxql/table_scan.h"
 #include "core/features/influxql/table_source.h"
 #include "core/features/ingest/schema/names.h"
 #include "core/influxql/operators/evaluate.h"
@@ -24,7 +25,13 @@ class Listing final : RowConsumer {
       : execution_(execution), query_(query), plan_(plan), memory_(execution) {}
 
   Task<Status> add(const Measurement& measurement) {
-    const bool reads = query_.kind >= tag_values || plan_.times != Window{} || !plan_.condition.is_true();
+    const bool is_limited = execution_.context.only != nullptr;
+    if (is_limited && query_.kind < tag_keys) {
+      CO_TRY(const bool has_series, co_await has_any_series(measurement));
+      if (!has_series) co_return Status{};
+    }
+    const bool reads =
+        query_.kind >= (is_limited ? tag_keys : tag_values) || plan_.times != Window{} || !plan_.condition.is_true();
     std::set<std::string> sorted;
     for (const Key& key : measurement.keys) {
       const Value name = Value::of_text(key.name);
@@ -81,6 +88,16 @@ class Listing final : RowConsumer {
 
  private:
   using Line = std::pair<std::string, std::string>;
+
+  Task<Result<bool>> has_any_series(const Measurement& measurement) {
+    TableScan table(execution_, measurement);
+    table.scan.ranges.emplace_back();
+    Result<ringlet::series::Piece*> piece = co_await table.next();
+    while (piece && *piece != nullptr && !(*piece)->has_rows) piece = co_await table.next();
+    co_await table.close();
+    if (!piece) co_return fail(piece.error());
+    co_return *piece != nullptr;
+  }
 
   // False: the series must be scanned for some tag, which then finds the values of the others again.
   Task<Result<bool>> add_by_index(const Measurement& measurement) {

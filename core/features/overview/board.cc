@@ -6,9 +6,12 @@
 
 #include "core/base/checksum.h"
 #include "core/features/alerts/alerts.h"
+#include "core/features/alerts/own_alerts.h"
 #include "core/features/overview/display_links.h"
+#include "core/features/overview/own_tiles.h"
 #include "core/features/spec/feature_spec.h"
 #include "core/node/node.h"
+#include "core/query/limited_access.h"
 
 namespace ringlet::overview {
 namespace {
@@ -68,8 +71,8 @@ class AlarmFinder {
   bool has_found_ = false;
 };
 
-void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views,
-                const std::vector<const TilePlan*>& plans) {
+void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views, const std::vector<const TilePlan*>& plans,
+                const TagLimit& only) {
   const alerts::Overview overview = service.local_overview();
   for (const alerts::RuleStatus& status : overview.rules) {
     std::vector<AlarmFinder> finders;
@@ -77,6 +80,9 @@ void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views,
       if (plans[i] != nullptr && watches(status.rule, *plans[i])) finders.emplace_back(views[i], *plans[i]);
     if (finders.empty()) continue;
     service.for_each_firing(status.rule, [&](const alerts::Change& alert) {
+      if (only.is_set() && !(alert.series == alerts::kFailureSeries ? alerts::is_own_rule(only, status.rule)
+                                                                    : alerts::is_own_series(only, alert.series)))
+        return;
       const uint64_t hash = hash64(alert.series);
       for (AlarmFinder& finder : finders) finder.take(status, alert, hash);
     });
@@ -88,7 +94,30 @@ void add_board(Node& node, const FeatureContext& /*context*/) { node.add_service
 }  // namespace
 
 bool may_see(const Schema& schema, RoleId role, const Tile& tile) {
-  return role == kNodeItself || may(schema, role, Permission::select, table_resource(tile.keyspace, tile.table));
+  if (role == kNodeItself || may(schema, role, Permission::select, table_resource(tile.keyspace, tile.table)))
+    return true;
+  const TableRef table = schema.table(tile.keyspace, tile.table);
+  if (!table || !may_read_limited(schema, role, *table)) return false;
+  const Result<TilePlan> plan = plan_reads(tile, schema);
+  return plan && is_own_tile(*plan, limit_of(schema, role));
+}
+
+Result<std::shared_ptr<Board>> Board::limited_to(const TagLimit& only) {
+  constexpr size_t kLimitedBoardsMax = 64;
+  if (!limited_.contains(only) && limited_.size() >= kLimitedBoardsMax) {
+    const auto use_of = [](const auto& one) {
+      return std::pair(one.second.use_count() > 1 || one.second->reads_.running() != 0, one.second->asked_at_);
+    };
+    const auto idlest = std::ranges::min_element(limited_, {}, use_of);
+    if (use_of(*idlest).first)
+      return fail(Errc::overloaded, "the tiles of too many viewers are being read: try again in a few seconds");
+    limited_.erase(idlest);
+  }
+  std::shared_ptr<Board>& board = limited_[only];
+  if (!board) board = std::make_shared<Board>(node_, only);
+  board->asked_at_ = node_.env().clock.now();
+  board->is_stopping_ = is_stopping_.load();
+  return board;
 }
 
 void Board::follow_catalog() {
@@ -98,6 +127,7 @@ void Board::follow_catalog() {
   const auto former = std::exchange(slots_, {});
   for (const Tile& tile : tiles_in(*entries_)) {
     const Result<TilePlan> plan = plan_reads(tile, *schema_);
+    if (only_.is_set() && (!plan || !is_own_tile(*plan, only_))) continue;
     const auto same = std::ranges::find_if(former, [&](const auto& slot) {
       return slot->tile == tile && plan && slot->plan && slot->plan->table->id == plan->table->id;
     });
@@ -116,7 +146,7 @@ Task<void> Board::read_due(Part part) {
     const Instant began = clock.now();
     if (is_stopping_ || !slot->plan || began < kept.due || (part == Part::windows && !slot->tile.is_chart)) continue;
     const TilePlan plan = *slot->plan;
-    auto lines = co_await read_tile(node_, plan, part, is_stopping_);
+    auto lines = co_await read_tile(node_, plan, part, is_stopping_, only_);
     kept.due = clock.now() + rest_after(part, slot->tile, clock.now() - began, !lines);
     kept.error = lines ? "" : lines.error().detail;
     if (lines) kept.lines = std::make_shared<const Lines>(*std::move(lines));
@@ -138,6 +168,7 @@ std::vector<TileView> Board::view(RoleId role) {
   follow_catalog();
   std::vector<TileView> views;
   std::vector<const TilePlan*> plans;
+  if (!only_.is_within(limit_of(*schema_, role))) return views;  // its limit has changed while it waited
   for (const auto& slot : slots_) {
     if (!may_see(*schema_, role, slot->tile)) continue;
     const auto& [latest, windows] = slot->parts;
@@ -146,17 +177,19 @@ std::vector<TileView> Board::view(RoleId role) {
     view.is_overdue = latest.lines && node_.env().clock.now() > latest.due + kOverdueAfter;
     plans.push_back(slot->plan ? &*slot->plan : nullptr);
   }
-  add_alarms(node_.service<alerts::Alerts>(), views, plans);
+  add_alarms(node_.service<alerts::Alerts>(), views, plans, only_);
   return views;
 }
 
 Task<void> Board::stop() {
   is_stopping_ = true;
+  for (const auto& [only, board] : limited_) board->is_stopping_ = true;
   co_return;
 }
 
 Task<Status> Board::join() {
   co_await reads_.join();
+  for (const auto& [only, board] : std::exchange(limited_, {})) co_await board->reads_.join();
   co_return Status{};
 }
 

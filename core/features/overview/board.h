@@ -3,14 +3,17 @@
 // Always holds
 //   - tiles are read only on request, and each then rests in proportion to its cost, however many viewers there are
 //   - latest values and charts are read side by side, so a slow chart delays no value, and no read delays an alarm beyond the short wait
+//   - viewers who are limited to tag values have a board for each limit, and share no read with others
 //   - a result is never shown for a tile that has changed since, or whose table was dropped
 #pragma once
 
 #include <array>
 #include <atomic>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/catalog/access.h"
@@ -44,7 +47,10 @@ bool may_see(const Schema& schema, RoleId role, const Tile& tile);
 
 class Board final : public Service {
  public:
-  explicit Board(Node& node) : node_(node) {}
+  explicit Board(Node& node, TagLimit only = {}) : node_(node), only_(std::move(only)) {}
+
+  // The board of a limit. Those that were not asked for lately make room. Errc::overloaded: too many are being read.
+  Result<std::shared_ptr<Board>> limited_to(const TagLimit& only);
 
   Task<void> refresh();                     // starts the reads that are due, and waits briefly for them
   std::vector<TileView> view(RoleId role);  // the tiles whose tables the role may read
@@ -68,7 +74,10 @@ class Board final : public Service {
   Task<void> read_due(Part part);
 
   Node& node_;
-  SchemaRef schema_;  // these two are what slots_ was made from
+  const TagLimit only_;
+  std::map<TagLimit, std::shared_ptr<Board>> limited_;
+  Instant asked_at_{};  // of a limited one
+  SchemaRef schema_;    // these two are what slots_ was made from
   CatalogEntriesRef entries_;
   std::vector<std::shared_ptr<Slot>> slots_;
   std::array<bool, 2> is_reading_{};

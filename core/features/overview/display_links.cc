@@ -1,7 +1,6 @@
 // Comparing hashes may take a varying time, which reveals nothing about a secret.
 #include "core/features/overview/display_links.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/utf8.h"
@@ -14,9 +13,10 @@ namespace {
 constexpr const char* kLinkPrefix = "display/";
 
 void link_fields(Fields& f, DisplayLink& link) {
-  f.version(1);
+  const uint8_t version = f.version(link.only.is_set() ? 2 : 1, 1, 2);
   f(link.created);
   f.exactly(link.hash, sizeof(Sha256Digest));
+  if (version == 2) f(link.only);
 }
 
 void restore_links(const EntryRestore& restore) {
@@ -58,14 +58,18 @@ std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries) {
   return links;
 }
 
-bool opens_display(const CatalogEntries& entries, std::string_view secret) {
+std::optional<DisplayLink> link_of_secret(const CatalogEntries& entries, std::string_view secret) {
   const Bytes hash = link_for(secret, {}).hash;
-  return std::ranges::any_of(links_in(entries), [&hash](const auto& named) { return named.second.hash == hash; });
+  for (const auto& [name, link] : links_in(entries))
+    if (link.hash == hash) return link;
+  return std::nullopt;
 }
 
 Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
                            const DisplayLink& link) {
   TRY_STATUS(require_format(active, kOverviewFormat, "a display link"));
+  if (link.only.is_set())
+    TRY_STATUS(require_format(active, kTagLimitFormat, "a display link that is limited to tag values"));
   TRY_STATUS(check_name("a display link", name));
   if (entries.contains(kLinkPrefix + name))
     return fail(Errc::exists, "a display link named " + name + " exists: revoke it, or choose another name");

@@ -6,13 +6,16 @@
 //   - only a take-over restores links, because they may have been revoked since the backup
 //
 // The catalog entry "display/NAME", version 1: u8 version, signed vint creation time in microseconds, 32 bytes of hash.
+// Version 2, only for a limited link, appends the limit (core/data/tag_limit.h). Earlier releases ignore such a link, so it shows nothing.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/catalog/entry_kind.h"
+#include "core/data/tag_limit.h"
 
 namespace ringlet::overview {
 
@@ -21,13 +24,14 @@ inline constexpr size_t kLinksMax = 64, kLinkRandomBytes = 16;
 struct DisplayLink {
   Timestamp created;
   Bytes hash;
+  TagLimit only = {};
 };
 
 DisplayLink link_for(std::string_view secret, Timestamp now);
 Bytes encode_link(const DisplayLink& link);
 Result<DisplayLink> decode_link(BytesView bytes);
 std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries);
-bool opens_display(const CatalogEntries& entries, std::string_view secret);
+std::optional<DisplayLink> link_of_secret(const CatalogEntries& entries, std::string_view secret);
 
 Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
                            const DisplayLink& link);

@@ -69,7 +69,7 @@ void take_reading(const Cells& row, const ResultMetadata& metadata, Line& line, 
 
 class TileReader {
  public:
-  TileReader(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping)
+  TileReader(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping, const TagLimit& only)
       : node_(node),
         plan_(plan),
         part_(part),
@@ -77,7 +77,8 @@ class TileReader {
                  .deadline = node.env().clock.now() + seconds(part == Part::latest ? 20 : 60),
                  .cancelled = &is_stopping,
                  .memory = &memory_,
-                 .priority = Priority::background} {
+                 .priority = Priority::background,
+                 .only = only.is_set() ? &only : nullptr} {
     client_.identity.role = kNodeItself;
     lines_.read_ms = node.env().clock.wall().raw / 1000;
     past_ = {kAllTimes.first, lines_.read_ms + kClockSkewMs};
@@ -268,8 +269,9 @@ class TileReader {
 
 }  // namespace
 
-Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping) {
-  TileReader reader(node, plan, part, is_stopping);
+Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping,
+                              const TagLimit& only) {
+  TileReader reader(node, plan, part, is_stopping, only);
   co_return co_await reader.read();
 }
 

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "core/data/tag_limit.h"
 #include "core/env/task.h"
 #include "core/features/overview/tile_plan.h"
 
@@ -48,7 +49,9 @@ struct Lines {
 
 enum class Part : uint8_t { latest, windows };
 
-Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping);
+// If `only` is set, the lines have just those series.
+Task<Result<Lines>> read_tile(Node& node, const TilePlan& plan, Part part, const std::atomic<bool>& is_stopping,
+                              const TagLimit& only);
 
 std::string subject_name(const Equalities& which);
 // The hashes of a series' names in alerts. A long one has two, because an alert from release 0.3.0 keeps its shorter name.

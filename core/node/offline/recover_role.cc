@@ -26,6 +26,8 @@ Task<Status> set_password(Env& env, Catalog& catalog, std::string name, std::str
     Role role = known != nullptr ? *known : Role{.id = access.next_role, .name = name};
     role.password = hash;
     role.login = role.superuser = true;
+    role.only = {};
+    std::erase_if(role.member_of, [&access](RoleId held) { return access.limit_of(held).is_set(); });
     role.login_since = SchemaVersion{schema.version.raw + 1};
     return CatalogCommand{schema.version, {PutRole{std::move(role)}}};
   };

@@ -3,6 +3,7 @@
 #include <tuple>
 
 #include "core/query/ddl/role_plans.h"
+#include "core/query/system/system_rows.h"
 
 namespace ringlet {
 namespace {
@@ -90,6 +91,8 @@ Result<QueryResult> list_roles(const cql::ListRoles& list, const RolePlanning& p
                                                                {"options", map_type(text(), text(), true)},
                                                                {"datacenters", text()}});
   constexpr BytesView kNoOptions("\0\0\0\0", 4);
+  const bool any_limited =
+      std::ranges::any_of(access.roles, [](const auto& named) { return named.second.only.is_set(); });
   RowsResult rows;
   rows.metadata = list.as_users ? kUsers : kRoles;
   for (const auto& [name, role] : access.roles) {
@@ -97,7 +100,9 @@ Result<QueryResult> list_roles(const cql::ListRoles& list, const RolePlanning& p
     append_cell(name, rows.cells);
     append_cell(boolean(list.as_users ? access.is_superuser(role.id) : role.superuser), rows.cells);
     if (!list.as_users) append_cell(boolean(role.login), rows.cells);
-    if (!list.as_users) append_cell(kNoOptions, rows.cells);
+    const TagLimit limit = any_limited ? access.limit_of(role.id) : TagLimit{};
+    if (!list.as_users)
+      append_cell(limit.is_set() ? text_map_bytes({{"only", limit.text()}}) : Bytes(kNoOptions), rows.cells);
     append_cell("ALL", rows.cells);
     ++rows.row_count;
   }

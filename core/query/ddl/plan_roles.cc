@@ -28,7 +28,7 @@ Status check_last_administrator(const Access& access, const std::vector<CatalogC
   after.access = std::make_shared<const Access>(access);
   TRY(const SchemaRef changed, apply(after, {after.version, changes}));
   const bool any = std::ranges::any_of(changed->access->roles, [&](const auto& named) {
-    return named.second.login && !named.second.password.empty() && changed->access->is_superuser(named.second.id);
+    return named.second.login && !named.second.password.empty() && is_superuser(*changed, named.second.id);
   });
   if (any) return {};
   return invalid("this would leave no superuser who can log in: create another one first");
@@ -40,9 +40,31 @@ Status check_may_set_credentials(const RolePlanning& p) {
   return unauthorized("an API token cannot set a password or bind a certificate: log in with a password to do this");
 }
 
+// The limit that OPTIONS = {'only': ...} gives a role. It is none if the statement has other options.
+std::optional<Result<TagLimit>> limit_in(const cql::RoleOptions& options) {
+  if (!options.options || options.options->size() != 1 || options.options->front().key != "only") return std::nullopt;
+  const cql::Literal& value = options.options->front().value;
+  if (value.kind == cql::Literal::Kind::string) return limit_of_text(value.text);
+  return Result<TagLimit>(invalid("the option 'only' must be a text, such as 'customer=a'"));
+}
+
+// All roles together must fit into one Raft message.
+Status take_limit(const cql::RoleOptions& options, const RolePlanning& p, Role& role) {
+  constexpr size_t kAllLimitsBytesMax = 512U << 10;
+  const auto limit = limit_in(options);
+  if (!limit) return {};
+  if (!asked_by_superuser(p)) return unauthorized("Only superusers can set or lift the limit of a role");
+  TRY(role.only, *limit);
+  size_t bytes = role.only.bytes();
+  for (const auto& [name, other] : roles_of(p.schema).roles) bytes += other.id == role.id ? 0 : other.only.bytes();
+  if (bytes <= kAllLimitsBytesMax) return {};
+  return invalid("the limits of all roles would exceed 512 KiB: give series a common tag, and name that");
+}
+
 Status check_options(const cql::RoleOptions& options, const RolePlanning& p) {
   if (options.password || options.hashed_password) TRY_STATUS(check_may_set_credentials(p));
-  if (options.options) return invalid("org.apache.cassandra.auth.CassandraRoleManager doesn't support OPTIONS");
+  if (options.options && !limit_in(options))
+    return invalid("org.apache.cassandra.auth.CassandraRoleManager doesn't support OPTIONS");
   if (options.cidr_groups && !options.cidr_groups->empty())
     return invalid("Invalid CIDR group(s): [" + options.cidr_groups->front() + "]. Available CIDR Groups are: []");
   if (!options.datacenters) return {};
@@ -50,6 +72,18 @@ Status check_options(const cql::RoleOptions& options, const RolePlanning& p) {
     if (center != p.data_center)
       return invalid("Invalid value(s) for DATACENTERS '[" + center + "]',All values must be valid datacenters");
   return {};
+}
+
+void warn_of_limits(const Access& access, const Role& changed, RolePlan& plan) {
+  TagLimit limit = changed.only;
+  for (const RoleId held : changed.member_of) limit.narrow(access.limit_of(held));
+  if (limit.allows_nothing())
+    plan.warnings.push_back(changed.name +
+                            " can read no series, because the limits of all its roles apply, and they have no "
+                            "value in common: give it one limit that lists the values");
+  else if (limit != changed.only)
+    plan.warnings.push_back(changed.name + " is limited to " + limit.text() +
+                            ", because the limits of all its roles apply");
 }
 
 void take_options(const cql::RoleOptions& options, const RolePlanning& p, Role& role) {
@@ -84,7 +118,8 @@ Result<RolePlan> plan_role_statement(const cql::CreateRole& create, const RolePl
   put.role.id = access.next_role;
   put.role.name = create.name;
   take_options(create.options, p, put.role);
-  if (!p.schema.access && !(superuser && put.role.login && !put.role.password.empty()))
+  TRY_STATUS(take_limit(create.options, p, put.role));
+  if (!p.schema.access && !(superuser && !put.role.only.is_set() && put.role.login && !put.role.password.empty()))
     return invalid(
         "authentication is off on this node: the first role turns it on and must be an administrator, as in CREATE "
         "ROLE name WITH SUPERUSER = true AND LOGIN = true AND PASSWORD = '...'");
@@ -129,7 +164,9 @@ Result<RolePlan> plan_role_statement(const cql::AlterRole& alter, const RolePlan
   if (o.datacenters) return invalid("ACCESS TO DATACENTERS operations not supported by AllowAllNetworkAuthorizer");
   PutRole put{*role};
   take_options(o, p, put.role);
+  TRY_STATUS(take_limit(o, p, put.role));
   RolePlan plan;
+  if (o.options) warn_of_limits(access, put.role, plan);
   plan.changes.push_back(std::move(put));
   TRY_STATUS(check_last_administrator(access, plan.changes));
   return plan;
@@ -143,6 +180,11 @@ Result<RolePlan> plan_role_statement(const cql::DropRole& drop, const RolePlanni
   if (access.is_superuser(role->id) && !asked_by_superuser(p))
     return unauthorized("Only superusers can drop a role with superuser status");
   if (role->id == p.who.role) return invalid("Cannot DROP primary role for current login");
+  const auto is_member = [role](const auto& named) { return named.second.member_of.contains(role->id); };
+  if (const auto member = std::ranges::find_if(access.roles, is_member);
+      member != access.roles.end() && access.limit_of(role->id).is_set())
+    return invalid("dropping " + drop.name + " would lift the limit of its member " + member->first +
+                   ": drop that role first, or revoke its membership");
   RolePlan plan;
   plan.changes.push_back(DropRole{role->id});
   TRY_STATUS(check_last_administrator(access, plan.changes));
@@ -162,6 +204,8 @@ static Result<TwoRoles> find_both(const std::string& given, const std::string& h
   if (roles.holder == nullptr) return invalid(holder + " doesn't exist");
   if (access.is_superuser(roles.given->id) && !asked_by_superuser(p))
     return unauthorized("Only superusers can grant or revoke a role with superuser status");
+  if (access.limit_of(roles.given->id).is_set() && !asked_by_superuser(p))
+    return unauthorized("Only superusers can grant or revoke a role that is limited to tag values");
   return roles;
 }
 
@@ -174,7 +218,11 @@ Result<RolePlan> plan_role_statement(const cql::GrantRole& grant, const RolePlan
     return invalid(grant.role + " is a member of " + grant.to);
   PutRole put{*roles.holder};
   put.role.member_of.insert(roles.given->id);
-  return RolePlan{{std::move(put)}, {}};
+  RolePlan plan{{put}, {}};
+  if (!access.limit_of(roles.given->id).is_set()) return plan;
+  TRY_STATUS(check_last_administrator(access, plan.changes));
+  if (access.limit_of(roles.holder->id).is_set()) warn_of_limits(access, put.role, plan);
+  return plan;
 }
 
 Result<RolePlan> plan_role_statement(const cql::RevokeRole& revoke, const RolePlanning& p) {

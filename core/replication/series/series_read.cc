@@ -15,6 +15,7 @@
 #include "core/replication/series/detour.h"
 #include "core/replication/series/lane.h"
 #include "core/replication/series/level_fallback.h"
+#include "core/replication/series/limited_read.h"
 #include "core/replication/series/page_fold.h"
 #include "core/replication/series/series_tail.h"
 #include "core/replication/series/table_watch.h"
@@ -553,6 +554,8 @@ Task<Result<std::unique_ptr<SeriesRead>>> read_series(Coordinator& coordinator, 
 Task<Result<std::unique_ptr<SeriesRead>>> read_series(Coordinator& coordinator, TableRef table,
                                                       const series::Scan& scan, SeriesReadOptions options,
                                                       LevelFallback* fallback, const RequestContext& context) {
+  if (context.only != nullptr)
+    co_return co_await read_limited_series(coordinator, std::move(table), scan, options, fallback, context);
   if (fallback != nullptr) options.level = fallback->level;
   Replicas* const replicas = coordinator.replicas();
   CO_TRY_STATUS(check_read(options.level, options.replication_factor, replicas != nullptr ? UINT32_MAX : 1));

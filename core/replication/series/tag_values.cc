@@ -63,6 +63,7 @@ Task<bool> list_node(Coordinator& coordinator, const Table& table, const RingNod
 
 Task<Result<bool>> list_tag_values(Coordinator& coordinator, TableRef table, ColumnId tag, SeriesReadOptions options,
                                    const RequestContext& context, std::function<bool(const ListedTagValue&)> take) {
+  if (context.only != nullptr) co_return false;  // the index has the values of all series
   const PlacementRef placement = coordinator.placement_of(table->id);
   bool is_complete = false;
   if (!placement) {

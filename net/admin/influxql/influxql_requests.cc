@@ -12,6 +12,7 @@
 #include "core/features/ingest/schema/names.h"
 #include "core/node/memory_plan.h"
 #include "core/node/node.h"
+#include "core/query/limited_access.h"
 #include "core/query/trouble_log.h"
 #include "core/replication/rules/node_info.h"
 #include "core/replication/series/level_fallback.h"
@@ -175,6 +176,9 @@ class QueryRequest final : influxql::ResultSink {
         without_history_.insert(statement.database);
     for (const Statement& statement : statements) {
       if (statement.kind == Kind::unsupported) return fail(Errc::invalid, statement.advice);
+      if ((statement.changes_schema() || statement.deletes()) &&
+          is_limited(*node_.catalog().schema(), options_.who.role))
+        return refuse_limited(options_.who);
       if ((statement.kind == Kind::read || statement.deletes()) && node_.info().is_witness)
         return fail(Errc::invalid, "this node is a witness and stores no rows: send the query to a data node");
     }
@@ -407,6 +411,7 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .returns("`results`, or CSV with `Accept: text/csv`. Check each result for `error`, which can follow rows. "
                    "Such a late error also breaks off a chunked or CSV transfer.")
           .adapted_by(as_version_1)
+          .for_limited_logins()
           .for_devices(is_device_probe),
       queries);
   routes.add_for_caller(
@@ -420,6 +425,7 @@ void add_influxql_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace
           .succeeds_with({{200}, {200, "text/csv"}})
           .returns("`results`.")
           .adapted_by(as_version_1)
+          .for_limited_logins()
           .for_devices(is_device_probe),
       queries);
 }

@@ -17,6 +17,8 @@
 #include "core/features/rollup/rollup_end.h"
 #include "core/features/rollup/rollups.h"
 #include "core/node/upkeep/cache_loan.h"
+#include "core/query/limited_access.h"
+#include "core/query/own_origins.h"
 #include "core/query/processor.h"
 #include "core/query/removed_rows.h"
 #include "core/query/shown_warnings.h"
@@ -127,6 +129,11 @@ class ReportRun {
 
   Status find_table() {
     const SchemaRef schema = node_.catalog().schema();
+    limit_ = limit_of(*schema, client_.identity.role);
+    if (limit_.is_set()) {
+      TRY_STATUS(authorize_limited_read(*schema, client_.identity, text("keyspace"), text("table")));
+      context_.only = &limit_;
+    }
     table_ = schema->table(text("keyspace"), text("table"));
     if (table_) return {};
     return fail(Errc::not_found, "the table " + printable(text("keyspace") + '.' + text("table")) + " does not exist" +
@@ -134,6 +141,14 @@ class ReportRun {
   }
 
   bool requires_complete() const { return flag_of(body_, "require_complete").value_or(false); }
+
+  Task<Result<TableOrigins>> find_own_origins(const TableOrigins& all) {
+    const KeyspaceRef keyspace = node_.catalog().schema()->keyspace(table_->keyspace);
+    if (!keyspace) co_return fail(Errc::schema_conflict, "the table was dropped while it was read");
+    const SeriesReadOptions options{replication_factor(keyspace->replication),
+                                    is_of_one_copy_ ? Consistency::one : report_level(text("consistency"))};
+    co_return co_await own_origins(all, requires_complete(), node_.coordinator(ShardId{0}), table_, options, context_);
+  }
 
   Status check_origins(const TableOrigins* origins, const ReportPlan& plan, TimeSpan period) {
     if (origins == nullptr) return {};
@@ -155,7 +170,9 @@ class ReportRun {
     if (kept_from == 0 || times.first >= kept_from) co_return Status{};
     const ReportBlock history{{times.first}, std::min(times.last + 1, kept_from - kHistoryAgeMillis)};
     CO_TRY(const bool is_history, co_await has_readings(plan, history, period.rule()));
-    if (is_history && (co_await removed_rows_in(node_.processor(ShardId{0})).warning(table_, times)).empty())
+    if (is_history && (co_await removed_rows_in(node_.processor(ShardId{0}))
+                           .warning(table_, times, limit_.is_set() ? std::optional(true) : std::nullopt))
+                          .empty())
       co_return Status{};
     const std::string reason = kept_from != rollup_start_ms(*table_)
                                    ? removal_reason(*table_, kept_from)
@@ -200,7 +217,15 @@ class ReportRun {
     }
     const TakeRow list = [&plan](ReportPlan::Row row, const ResultMetadata&) { return plan.add_listed(row); };
     CO_TRY_STATUS(co_await read(plan.listing(), list));
-    CO_TRY_STATUS(check_origins(origins ? origins->of(table_->id) : nullptr, plan, period.times_left()));
+    const TableOrigins* of_table = origins ? origins->of(table_->id) : nullptr;
+    TableOrigins of_own_series;
+    if (of_table != nullptr && limit_.is_set()) {
+      CO_TRY(of_own_series, co_await find_own_origins(*of_table));
+      of_table = &of_own_series;
+    }
+    CO_TRY_STATUS(check_origins(of_table, plan, period.times_left()));
+    if (!caught_up && limit_.is_set())
+      caught_up.error().detail = "a roll-up has not computed all of its windows: try again later";
     if (!caught_up) co_return fail(Errc::busy, kReportUnproven + caught_up.error().detail);
     if (plan.all_series().empty())
       co_return fail(Errc::not_found, member_of(body_, "series").empty()
@@ -311,6 +336,7 @@ class ReportRun {
   ClientState client_;
   MemoryBudget memory_{kQueryBytes};
   RequestContext context_;
+  TagLimit limit_;  // of the caller
   TableRef table_;
   ReportFormat format_;
   Response response_{.content_type = "text/csv; charset=utf-8"};
@@ -365,6 +391,7 @@ void add_report_requests(Routes& routes, const std::shared_ptr<ReadPace>& pace, 
                  "Fail with 409 unless every site, broker and roll-up has delivered the whole period, and has lost "
                  "none of it.")
           .strict()
+          .for_limited_logins()
           .example(R"({"keyspace": "plant", "table": "readings", "month": "2026-01", "time_zone": "Europe/Berlin"})")
           .succeeds_with({{200, "text/csv"}})
           .returns("CSV with a line for each window and a column for each series and field. After a late failure, the "

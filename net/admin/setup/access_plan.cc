@@ -84,6 +84,7 @@ class AccessPlanner {
     });
     TRY_STATUS(for_each(roles, &AccessPlanner::put_role));
     TRY_STATUS(for_each(roles, &AccessPlanner::put_rights));
+    TRY_STATUS(for_each(roles, &AccessPlanner::check_new_limit));
     TRY_STATUS(for_each(tokens, &AccessPlanner::put_token));
     if (const Status pruned = prune(); !pruned) return invalid("cannot prune the roles: " + pruned.error().detail);
     return {};
@@ -159,8 +160,53 @@ class AccessPlanner {
     return false;
   }
 
+  // The limit that the role is to have.
+  Result<TagLimit> planned_limit(const JsonBody& body, const std::string& name, const Role* role) {
+    TRY(const TagLimit stated, limit_of_pairs(strings_of(body, "only")));
+    const TagLimit present = role != nullptr ? role->only : TagLimit{};
+    const auto fact_for = [&name](const TagLimit& limit) { return fact_of({"only", name, limit.text()}); };
+    const std::string what = "the limit of " + name;
+    if (!stated.is_within(present)) {
+      const bool is_own = planner_.author().created.contains(fact_for(present));
+      const uint64_t revision = planner_.author().revision;
+      if (!body.contains("only") || !is_own || planner_.order.file.revision <= revision) {
+        skip(what, "the role has only " + present.text() + ", and this file cannot lift that: " +
+                       (is_own ? "state \"only\", and give the file a revision above " + std::to_string(revision)
+                               : "put that limit into the file, or use `ringlet role set`"));
+        return present;
+      }
+      if (stated.is_set() && is_revoked(fact_for(stated), what, "changed", "use `ringlet role set`")) return present;
+    }
+    if (stated.is_set()) planner_.author().created.insert(fact_for(stated));
+    return stated;
+  }
+
+  // A skipped role or membership must not leave a new login without the limit that the file means it to inherit.
+  Status check_new_limit(const JsonBody& /*body*/, const std::string& name) {
+    const Role* role = role_named(name);
+    if (role == nullptr || facts_.contains(fact_of({"role", name}))) return {};
+    const TagLimit limit = draft_.schema().access->limit_of(role->id);
+    std::set<std::string> seen{name};
+    for (std::vector<std::string> next{name}; !next.empty();) {
+      const std::string held = std::move(next.back());
+      next.pop_back();
+      TagLimit meant = role_named(held) != nullptr ? role_named(held)->only : TagLimit{};
+      if (const auto stated = stated_roles_.find(held); stated != stated_roles_.end()) {
+        if (role_named(held) == nullptr)
+          meant = limit_of_pairs(strings_of(*stated->second, "only")).value_or(TagLimit{});
+        for (const std::string& above : strings_of(*stated->second, "member_of"))
+          if (seen.insert(above).second) next.push_back(above);
+      }
+      if (!limit.is_within(meant))
+        return invalid("it would lack the limit of " + printable(held) +
+                       ", which was dropped or revoked: give it its own \"only\"");
+    }
+    return {};
+  }
+
   Status put_role(const JsonBody& body, const std::string& name) {
     const Role* role = role_named(name);
+    stated_roles_[name] = &body;
     if (!adds(fact_of({"role", name}), "the role " + name, "use CREATE ROLE", "dropped") && role == nullptr) {
       skipped_roles_.insert(name);
       return {};
@@ -169,6 +215,9 @@ class AccessPlanner {
     const std::string hash = password ? planner_.order.passwords.at(name) : "";
     cql::RoleOptions options{.login = has_flag(body, "login", name), .superuser = has_flag(body, "superuser", name)};
     if (password && (role == nullptr || replaces_password(*role, hash))) options.hashed_password = hash;
+    TRY(const TagLimit limit, planned_limit(body, name, role));
+    if (limit != (role != nullptr ? role->only : TagLimit{}))
+      options.options = {{"only", {cql::Literal::Kind::string, limit.text()}}};
     if (role == nullptr) {
       if (!draft_.schema().access && !(password && *options.login && *options.superuser))
         return invalid(
@@ -182,6 +231,7 @@ class AccessPlanner {
       differences.emplace_back(role->login ? "login true -> false" : "login false -> true");
     if (options.superuser != role->superuser)
       differences.emplace_back(role->superuser ? "superuser true -> false" : "superuser false -> true");
+    if (options.options) differences.push_back(limit.is_set() ? "only " + limit.text() : "no limit");
     if (options.hashed_password) differences.emplace_back("password");
     if (differences.empty()) return {};
     planner_.report("change", "role " + name, differences);
@@ -215,7 +265,13 @@ class AccessPlanner {
                      ", which is a member of this role: remove one of the two memberships");
     holder.member_of.insert(given->id);
     planner_.report("grant", what);
-    return draft_.change(PutRole{std::move(holder)});
+    const bool is_limit = is_limited(draft_.schema(), given->id);
+    TRY_STATUS(draft_.change(PutRole{std::move(holder)}));
+    const auto is_administrator = [this](const auto& named) {
+      return named.second.login && !named.second.password.empty() && is_superuser(draft_.schema(), named.second.id);
+    };
+    if (!is_limit || std::ranges::any_of(draft_.schema().access->roles, is_administrator)) return {};
+    return invalid("the limit of " + held + " would leave no superuser who can log in: remove it from \"member_of\"");
   }
 
   Status put_grant(const std::string& text, const std::string& name) {
@@ -285,6 +341,11 @@ class AccessPlanner {
     for (const RoleId id : role.member_of) {
       const std::string& held = access.find(id)->name;
       if (!planner_.prunes(fact_of({"member", role.name, held}))) continue;
+      if (access.limit_of(id).is_set() && !planner_.prunes(fact_of({"role", role.name}))) {
+        planner_.plan.notes.push_back(
+            printable(role.name + " stays a member of " + held + ", because pruning lifts no limit: use REVOKE"));
+        continue;
+      }
       TRY_STATUS(run(cql::RevokeRole{.role = held, .from = role.name}));
       planner_.report("revoke", "role " + held + " from " + role.name);
     }
@@ -340,6 +401,7 @@ class AccessPlanner {
   setup::Draft& draft_;
   std::map<Fact, std::string> facts_;  // from before the file, and its new tokens
   std::set<std::string> skipped_roles_;
+  std::map<std::string, const JsonBody*> stated_roles_;
   const SetupItem* item_ = nullptr;  // of the present step
 };
 
@@ -354,6 +416,7 @@ JsonBody listed_roles(const CatalogState& state) {
     one["name"] = name;
     one["login"] = role.login;
     one["superuser"] = role.superuser;
+    if (role.only.is_set()) one["only"] = role.only.pairs();
     if (!role.password.empty()) one["password"] = "hashed";
     for (const auto& [other_name, other] : access->roles)
       if (role.member_of.contains(other.id)) one["member_of"].push_back(other_name);

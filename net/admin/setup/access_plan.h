@@ -3,6 +3,7 @@
 // Always holds
 //   - no file gives back what a person has taken away. What a file has taken away needs a higher revision from the same author
 //   - a password is replaced only by a file with a new revision
+//   - any file may narrow a limit to tag values. Only one that states the wider limit, with a new revision, replaces a limit that its author has set
 #pragma once
 
 #include "net/admin/setup/planner.h"

@@ -30,7 +30,7 @@ GuardedItems guarded_logins(const CatalogState& state) {
   if (!access) return all;
   for (const JsonBody& listed : listed_roles(state))
     if (const Role& role = *access->find(string_of(listed, "name")); can_administer(*access, role.id))
-      all["role " + role.name] = listed.dump() + role.password;
+      all["role " + role.name] = listed.dump() + role.password + access->limit_of(role.id).text();
   for (const ApiToken& token : tokens_in(*state.entries))
     if (can_administer(*access, token.role)) all["token " + token.name] = encode_token(token);
   return all;

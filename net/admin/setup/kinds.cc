@@ -27,6 +27,7 @@ const std::vector<SetupKind>& setup_kinds() {
                   {"login", field::boolean},
                   {"superuser", field::boolean},
                   {"password", field::string.secret()},
+                  {"only", field::string.list()},
                   {"member_of", field::string.list()},
                   {"grants", field::string.list()},
                   {"identities", field::string.list()}},

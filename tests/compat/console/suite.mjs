@@ -17,6 +17,7 @@ import "./overview.mjs";
 import "./start.mjs";
 import "./sites.mjs";
 import "./login.mjs";
+import "./customers.mjs";
 import "./manual.mjs";
 import "./guide.mjs";
 import "./proxy.mjs";

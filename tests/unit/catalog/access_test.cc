@@ -53,6 +53,33 @@ TEST_SUITE("access") {
     CHECK(may(*schema, kNodeItself, Permission::modify, table_resource("ks", "t")));
   }
 
+  TEST_CASE("a limit binds the members of its role, and denies what any role grants") {
+    Role team = role(kTeam, "team", {kAdmin}), ann = role(kAnn, "ann", {kTeam});
+    team.only = limit_of_text("customer=a,customer=b").value();
+    ann.only = limit_of_text("customer=b,customer=c,site=x\\,y").value();
+    const SchemaRef schema = applied(*three_roles(), {PutRole{team}, PutRole{ann}});
+    CHECK_EQ(limit_of(*schema, kAnn).text(), "customer=b,site=x\\,y");
+    CHECK_FALSE(is_limited(*schema, kAdmin));
+    CHECK_FALSE(is_superuser(*schema, kAnn));
+    CHECK_FALSE(may(*schema, kAnn, Permission::select, table_resource("ks", "t")));
+    for (const char* wrong : {"customer", "customer=", "=a", "a=1,", "a=1,b=1,c=1,d=1,e=1"})
+      CHECK_FALSE(limit_of_text(wrong).has_value());
+  }
+
+  TEST_CASE("a limited role has frozen bytes that earlier releases reject, and waits for format version 5") {
+    const Role limited{.id = RoleId{1}, .name = "r", .only = {{{"c", {"a"}}}}};
+    const CatalogCommand command{{}, {PutRole{limited}}};
+    Bytes of_command, of_access;
+    ByteWriter command_out(of_command), access_out(of_access);
+    encode_command(command, command_out);
+    CHECK_EQ(to_hex(of_command), "0300011201017200000000010163010161");
+    CHECK(std::get<PutRole>(decode_command(of_command).value().changes.at(0)).role.only == limited.only);
+    encode_access(*apply(CatalogState{.format = kTagLimitFormat}, command).value().schema->access, access_out);
+    CHECK_EQ(to_hex(of_access), "030201010172000000000000000101010163010161");
+    CHECK(decode_access(of_access).value()->find("r")->only == limited.only);
+    CHECK(apply(CatalogState{.format = FormatVersion{4}}, command).error().detail.contains("finalize"));
+  }
+
   TEST_CASE("system keyspaces are outside of ALL KEYSPACES") {
     const Permissions all(Permission::select, Permission::modify);
     const SchemaRef schema = applied(*three_roles(), {SetPermissions{std::string(kAllKeyspaces), kAnn, all}});

@@ -66,6 +66,7 @@ class NoQueries final : public QueryProcessor {
     co_return fail(Errc::invalid, "this processor has no reads");
   }
   void count_failed(const DirectWaiter&, const Error&) override {}
+  bool is_limited(const Identity&) override { return false; }
   Direct execute_directly(BytesView, const QueryOptions&, ClientState&, DirectWaiter& waiter, RowsResult&) override {
     entered.push_back(&waiter);
     return Direct::entered;

@@ -1,6 +1,7 @@
 // The formats and the pure decisions of remote backups.
 #include <doctest/doctest.h>
 
+#include "core/catalog/logins/revocations.h"
 #include "core/catalog/sites/site_role.h"
 #include "core/features/backup/restore_mapping.h"
 #include "core/features/backup/sealed_object.h"
@@ -229,6 +230,35 @@ TEST_SUITE("remote_backup") {
                                 kNewestFormat, notes)
               .changes.empty());
     CHECK(notes.front().contains("asks for no password"));
+  }
+
+  TEST_CASE("a restore opens no role with less of a limit than it had") {
+    const Role plain{.id = RoleId{1}, .name = "customers"};
+    Role limited = plain;
+    limited.only = {{{"customer", {"a"}}}};
+    const Role member{.id = RoleId{2}, .name = "ann", .login = true, .member_of = {plain.id}};
+    const auto after = [](CatalogState state, std::vector<CatalogChange> changes) {
+      record_revocations(state, changes);
+      return apply(state, {state.schema->version, changes}).value();
+    };
+    const CatalogState empty{.format = kNewestFormat};
+    const auto restored = [&](const Role& in_backup, const CatalogState& state) {
+      const BackupManifest backup{.head = {.whole = true},
+                                  .access = after(empty, {PutRole{in_backup}, PutRole{member}}).schema->access};
+      std::vector<std::string> notes;
+      const SchemaRef schema = apply(state, plan_settings_restore(entry_kinds(), backup, {}, *state.schema,
+                                                                  *state.entries, state.format, notes))
+                                   .value()
+                                   .schema;
+      const Role* ann = schema->access ? schema->access->find("ann") : nullptr;
+      return ann != nullptr ? limit_of(*schema, ann->id).text() : notes.front();
+    };
+    CHECK_EQ(restored(limited, empty), "customer=a");
+    CHECK_EQ(restored(plain, after(empty, {PutRole{limited}})), "customer=a");
+    CHECK(restored(limited, {.format = FormatVersion{4}}).contains("ring finalize"));
+    CHECK(restored(limited, after(empty, {PutRole{plain}})).contains("without that limit"));
+    CHECK(restored(plain, after(after(empty, {PutRole{limited}}), {DropRole{plain.id}}))
+              .contains("that the backup lacks"));
   }
 
   TEST_CASE("a site is restored as a site or not at all, and never as a role") {

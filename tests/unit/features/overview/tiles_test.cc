@@ -32,6 +32,14 @@ TEST_SUITE("overview") {
     CHECK(plan_tile({}, FormatVersion{3}, sample_tile("a"), false).error().detail.contains("finalize"));
     CHECK(plan_link({}, FormatVersion{3}, "a", link_for("abc", {})).error().detail.contains("finalize"));
   }
+  TEST_CASE("a limited display link has a version that earlier releases reject, and waits for format version 5") {
+    DisplayLink link = link_for("abc", Timestamp{3});
+    link.only = {{{"c", {"a"}}}};
+    CHECK_EQ(to_hex(encode_link(link)),
+             "0206ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad010163010161");
+    CHECK(decode_link(encode_link(link)).value().only == link.only);
+    CHECK(plan_link({}, kOverviewFormat, "a", link).error().detail.contains("finalize"));
+  }
   TEST_CASE("tiles keep the order of their pinning, and only an identical one can be added twice") {
     CatalogEntries entries;
     for (const char* name : {"z", "a", "z"})
@@ -56,8 +64,8 @@ TEST_SUITE("overview") {
     const CatalogEntries merged = restored(backup, own, kOverviewFormat, false);
     CHECK_EQ(tiles_in(merged).size(), kTilesMax);
     CHECK(find_tile(merged, "own"));
-    CHECK_FALSE(opens_display(merged, "abc"));
-    CHECK(opens_display(restored(backup, {}, kOverviewFormat, true), "abc"));
+    CHECK_FALSE(link_of_secret(merged, "abc").has_value());
+    CHECK(link_of_secret(restored(backup, {}, kOverviewFormat, true), "abc").has_value());
     CHECK(restored(backup, {}, FormatVersion{3}, true).empty());
   }
 }
