@@ -100,7 +100,9 @@ function ruleRow(rule) {
     ),
     rule.ignores_hours ? "It is active all day, because the node's clock is not trusted." : "",
     skipped_rows ? `Skipped ${many(skipped_rows, "late row")}.` : "",
-    evaluated_ms ? `Checked ${rule.table && !isLimited() ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.` : "",
+    evaluated_ms
+      ? `Checked ${rule.table && !isLimited() ? `${number(rule.series)} series ` : ""}at ${when(evaluated_ms)}.`
+      : "",
   ];
   return row(
     name,

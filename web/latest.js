@@ -36,7 +36,8 @@ async function readTables() {
   forgetSchema();
   const own = [...(await schema()).values()].filter(isUsers);
   /** @type {import("./responses.js").Rollups} */
-  const { rollups } = own.length > 0 && !isLimited() ? await ask("/api/v1/rollups").catch(() => ({ rollups: [] })) : { rollups: [] };
+  const { rollups } =
+    own.length > 0 && !isLimited() ? await ask("/api/v1/rollups").catch(() => ({ rollups: [] })) : { rollups: [] };
   const layouts = own
     .filter((table) => !rollups.some(({ keyspace, into }) => keyspace === table.keyspace && into === table.table))
     .flatMap((table) => layoutOf(table) ?? []);

@@ -295,6 +295,7 @@ export interface Overview {
 export interface DisplayLink {
   name: string;
   created_ms: number;
+  only: string[];
 }
 
 export interface DisplayLinks {
@@ -823,6 +824,7 @@ export interface DeleteOverviewTiles {
 
 export interface PostOverviewLinks {
   name: string;
+  only?: string[];
 }
 
 export interface DeleteOverviewLinks {

@@ -217,7 +217,10 @@ export async function displayLinksDialog() {
     only,
   ];
   const made = form("Display links", parts, "Create link", async () => {
-    const { token } = await ask(linksPath, { name: name.value(), only: only.value() ? only.value().split(/\s*,\s*/) : [] });
+    const { token } = await ask(linksPath, {
+      name: name.value(),
+      only: only.value() ? only.value().split(/\s*,\s*/) : [],
+    });
     dialog("Copy the link now", [
       h("p", {}, "It is shown only once."),
       copyable(`${urlOf("/")}#/display/${token}`, "Copy the link"),

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/catalog/command_format.h"
 #include "core/catalog/sites/site_role.h"
 #include "core/data/change_log.h"
-#include "core/data/custom_type.h"
 #include "core/data/data_set.h"
 #include "core/data/keyspace_retention.h"
 #include "core/data/replication_map.h"
@@ -213,26 +213,6 @@ Result<CatalogEntriesRef> apply_to_entries(CatalogEntriesRef entries, const Cata
     TRY(entries, with_entry(*entries, *set));
   }
   return entries;
-}
-
-Status check_clustering_types(const CatalogCommand& command, FormatVersion format) {
-  for (const CatalogChange& change : command.changes)
-    if (const auto* put = std::get_if<PutTable>(&change))
-      for (const Column& column : put->table->clustering)
-        if (is_class_ordered(*column.type))
-          TRY_STATUS(require_format(format, FormatVersion{2}, "a clustering column of a custom type"));
-  return {};
-}
-
-Status check_keyspace_options(const CatalogCommand& command, FormatVersion format) {
-  for (const CatalogChange& change : command.changes) {
-    const auto* keyspace = std::get_if<PutKeyspace>(&change);
-    const auto* put = std::get_if<PutTable>(&change);
-    if ((keyspace != nullptr && keyspace->options != KeyspaceOptions{}) ||
-        (put != nullptr && retention_limits(put->table->options).is_shared))
-      return require_format(format, kKeyspaceOptionsFormat, "the retention or InfluxDB name of a keyspace");
-  }
-  return {};
 }
 
 Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
@@ -495,13 +475,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.schema, apply(*state.schema, command));
   TRY(next.ring, apply_to_ring(state.ring, *state.schema, command));
   TRY(next.format, apply_to_format(state.format, command));
-  TRY_STATUS(check_clustering_types(command, next.format));
-  TRY_STATUS(check_keyspace_options(command, next.format));
-  for (const CatalogChange& change : command.changes)
-    if (std::holds_alternative<PutSite>(change)) TRY_STATUS(require_format(next.format, kSiteRolesFormat, "a site"));
-  for (const CatalogChange& change : command.changes)
-    if (const auto* put = std::get_if<PutRole>(&change); put != nullptr && put->role.only.is_set())
-      TRY_STATUS(require_format(next.format, kTagLimitFormat, "a role that is limited to tag values"));
+  TRY_STATUS(check_command_format(command, next.format));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

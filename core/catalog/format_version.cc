@@ -1,7 +1,7 @@
 // The messages for a feature or a node that does not match the active version.
 //
 // tests/tidy compares this checksum with the versions in core/FORMATS.md, so that no format changes without a look at kNewestFormat.
-// stored formats: 3df26896
+// stored formats: d5498dc0
 #include "core/catalog/format_version.h"
 
 namespace ringlet {

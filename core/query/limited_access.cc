@@ -44,8 +44,12 @@ Status authorize_limited_read(const Schema& schema, const Identity& who, const s
   if (!has_select_grant(schema, who.role, keyspace, table))
     return need(schema, who, Permission::select, table_resource(keyspace, table));
   const TableRef found = schema.table(keyspace, table);
-  if (!found) return fail(Errc::invalid, "table " + keyspace + "." + table + " does not exist");
-  return check_limit_fits(*found, limit_of(schema, who.role));
+  const TagLimit limit = limit_of(schema, who.role);
+  if (found && check_limit_fits(*found, limit)) return {};
+  std::string tags;  // the same answer whether the table exists or not
+  for (const auto& [tag, values] : limit.tags) tags.append(tags.empty() ? "" : " and ").append(tag);
+  return fail(Errc::unauthorized, "User " + who.name + " is limited to tag values, and there is no table " + keyspace +
+                                      "." + table + " whose partition key has " + tags + ": select another table");
 }
 
 Status authorize_limited_select(const Schema& schema, const Identity& who, const std::string& keyspace,

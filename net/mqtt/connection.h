@@ -31,6 +31,7 @@ class Connection final : public Receiver {
 
  private:
   bool has_current_login() override;
+  bool has_limited_login() const;
   Reason on_settled(const ingest::Message& message) override;
 
   Task<Status> read_packets();

@@ -19,6 +19,7 @@ constexpr int kOwnDevices = 24;
 
 struct Answer {
   std::string rows;  // or the error
+  bool has_failed = false;
   std::string rest;  // warnings, sizes of pages and paging states
 };
 
@@ -118,6 +119,7 @@ class Customers : influxql::ResultSink {
         if (!page) co_return Status{};
       }
     });
+    answer.has_failed = !done;
     if (!done) answer.rows = done.error().detail;
     co_return answer;
   }
@@ -134,6 +136,7 @@ class Customers : influxql::ResultSink {
           .who = {role, "somebody"}, .database = "k", .level = level, .warnings = &answer.rest};
       co_return co_await influxql::run(node, statements->front(), options, *this, context);
     });
+    answer.has_failed = !done;
     answer.rows = std::exchange(shown_, {}) + (done ? "" : done.error().detail);
     co_return answer;
   }
@@ -209,6 +212,7 @@ Transcript answers_of(uint64_t seed, int foreign_devices) {
   constexpr int kStatements = 60;
   const size_t machines = seed % 3 == 0 ? 3 : 1;
   Transcript transcript;
+  int with_rows = 0;
   with_fleet_of_series(seed, {.machines = machines, .shards = 2, .factor = machines == 1 ? 1U : 2U},
                        [&](FleetOfSeries& fleet) -> Task<void> {
                          Customers customers(fleet);
@@ -230,12 +234,14 @@ Transcript answers_of(uint64_t seed, int foreign_devices) {
                                                     : customers.influxql(machine, role, text, level);
                            };
                            const Answer answer = co_await ask(kCustomer);
+                           with_rows += !answer.has_failed && !answer.rows.empty() ? 1 : 0;
                            transcript.push_back(text + ": " + answer.rows + " " + answer.rest);
                            if (foreign_devices > 0) continue;
                            const Answer of_operator = co_await ask(kOperator);
                            CHECK_MESSAGE(answer.rows == of_operator.rows, text);
                          }
                        });
+  CHECK_GT(with_rows, kStatements);
   return transcript;
 }
 
@@ -302,7 +308,7 @@ TEST_CASE("sim: a limited login's queries read its own series, and few blocks of
     co_await blocks_for("SELECT * FROM k.m", &limit, 4);
     CHECK_LT(10 * co_await blocks_for("SELECT * FROM k.m", &limit, 4), of_all);
     CHECK_LT(10 * co_await blocks_for("SELECT count(*) FROM k.m", &limit, 1), of_all);
-    CHECK_LT(10 * co_await blocks_for("SELECT kind, max(v) FROM k.m GROUP BY kind", &limit, 2), of_all);
+    CHECK_LT(10 * co_await blocks_for("SELECT kind, max(v) FROM k.m GROUP BY kind ALLOW FILTERING", &limit, 2), of_all);
   });
 }
 

@@ -94,11 +94,8 @@ void SchemaMeasurements::add(const TableRef& table, std::string name, std::vecto
 
 Status SchemaMeasurements::find_in(const Keyspace& keyspace, const From& from, std::vector<const Measurement*>& found) {
   const bool has_limit = is_limited(schema_, who_.role);
-  const auto check = [&](const std::string& table) -> Status {
-    if (has_limit) {  // a measurement that does not exist has no points, which is no error
-      Status allowed = authorize_limited_read(schema_, who_, keyspace.name, table);
-      return allowed || allowed.error().code == Errc::unauthorized ? allowed : Status{};
-    }
+  const auto check = [&](const std::string& table) {
+    if (has_limit) return authorize_limited_read(schema_, who_, keyspace.name, table);
     return need(schema_, who_, Permission::select, table_resource(keyspace.name, table));
   };
   if (from.name.empty()) {

@@ -54,10 +54,10 @@ test("A customer logs in, sees only their own readings and alerts, and downloads
     const page = await logIn(url, "miller", (one) => one.on("response", (response) => response.status() === 403 && refused.push(response.url())));
     async function showsOnlyOwn(shown, text) {
       await shown.getByRole("main").getByText(text).first().waitFor();
-      same((await shown.locator("body").innerText()).includes("chen"), false);
+      same(/chen|1,?400/.exec(await shown.locator("body").innerText()), null);
     }
     same(await page.getByRole("navigation", { name: "Views" }).getByRole("link").allInnerTexts(), ["Overview", "Data", "Alerts"]);
-    for (const shown of [wall, page]) await showsOnlyOwn(shown, "miller");
+    for (const shown of [wall, page]) await showsOnlyOwn(shown, "240");
     await goTo(page, "Alerts");
     await showsOnlyOwn(page, "1 alert is firing.");
     await goTo(page, "Data", "Tables");

@@ -157,7 +157,8 @@ def answers_of_all_routes(count: int, foreign_devices: int) -> list[tuple[str, i
                 assert not known["limited_logins"] or route in own, f"add requests for {route} to own_requests()"
                 for query, body in own.get(route, [("", None if method == "get" else {})]):
                     status, text = box.send(token, route.replace("{", "").replace("}", "") + query, body)
-                    assert route in own or known["access"] == "public" or (status == 403 and "limited to tag values" in text), (route, status, text)
+                    is_refused = status == 403 and ("limited to tag values" in text or "is not an administrator" in text)
+                    assert is_refused or route in own or known["access"] == "public", (route, status, text)
                     assert "chen" not in text or "chen" in (query + json.dumps(body)).lower(), (route, query, body, text)
                     with contextlib.suppress(ValueError):
                         text = steady(json.loads(text))
@@ -217,8 +218,8 @@ def open_connections() -> None:
                               ("ALTER ROLE millers WITH OPTIONS = {'only': ''}",), ("REVOKE millers FROM ann",), ("DROP TABLE solar.weather",)):
                 assert "limited to tag values" in error_of(ann, *statement), statement
             assert "OPTIONS" in error_of(ann, "ALTER ROLE ann WITH OPTIONS = {'only': ''}")
-            assert "does not have that tag" in error_of(ann, "SELECT * FROM solar.weather")
-            assert not ann.execute_async("SELECT * FROM solar.meter", trace=True).get_query_trace_ids()
+            assert "whose partition key has customer" in error_of(ann, "SELECT * FROM solar.weather")
+            assert not ann.execute("SELECT * FROM solar.meter", trace=True).get_all_query_traces()
             assert box.send("ann", "POST /write?db=solar", "meter,customer=miller kwh=3")[0] == 403
             with socket.create_connection((box.address, box.ports[3]), 30) as device:
                 fields = b"".join(len(text).to_bytes(2) + text for text in (b"device", b"ann", PASSWORD.encode()))
