@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "core/catalog/catalog.h"
 #include "core/features/alerts/history.h"
 
 namespace ringlet::alerts {
