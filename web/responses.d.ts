@@ -296,6 +296,7 @@ export interface Overview {
 export interface DisplayLink {
   name: string;
   created_ms: number;
+  only: string[];
 }
 
 export interface DisplayLinks {
@@ -875,6 +876,7 @@ export interface DeleteOverviewTiles {
 
 export interface PostOverviewLinks {
   name: string;
+  only?: string[];
 }
 
 export interface DeleteOverviewLinks {

@@ -10,7 +10,7 @@ import { correctionForm, mayCorrect } from "./correction.js";
 import { button, choice, h, heading, icon, link, prose, say } from "./elements.js";
 import { watch } from "./form.js";
 import { layoutOf } from "./layout.js";
-import { ask, mayManage } from "./node.js";
+import { ask, isLimited, mayManage } from "./node.js";
 import { linesMost, plot } from "./plot.js";
 import { openQuery } from "./query.js";
 import { always, askAbout, extentOf, nameOf, readingsMost, readingsOf } from "./readings.js";
@@ -397,7 +397,7 @@ export async function seriesView(path) {
     if (!isWanted()) return;
     warnings.clear();
     /** @type {{ rollups?: Record<string, string>[] }} */
-    const { rollups: all = [] } = isAggregated() ? {} : await ask("/api/v1/rollups").catch(() => ({})),
+    const { rollups: all = [] } = isAggregated() || isLimited() ? {} : await ask("/api/v1/rollups").catch(() => ({})),
       rollups = all.flatMap((one) =>
         one.keyspace === keyspace && one.table === name && one.state === "up to date" ? one.into : [],
       );

@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "core/base/checksum.h"
+#include "core/catalog/command_format.h"
 #include "core/catalog/sites/site_role.h"
 #include "core/data/change_log.h"
-#include "core/data/custom_type.h"
 #include "core/data/data_set.h"
 #include "core/data/keyspace_retention.h"
 #include "core/data/replication_map.h"
@@ -34,7 +34,8 @@ enum class Kind : uint8_t {
   set_entry = 14,
   put_keyspace_with_options = 15,
   put_site = 16,
-  drop_site = 17
+  drop_site = 17,
+  put_limited_role = 18
 };
 
 std::unexpected<Error> unfit(const std::string& what) {
@@ -215,26 +216,6 @@ Result<CatalogEntriesRef> apply_to_entries(CatalogEntriesRef entries, const Cata
   return entries;
 }
 
-Status check_clustering_types(const CatalogCommand& command, FormatVersion format) {
-  for (const CatalogChange& change : command.changes)
-    if (const auto* put = std::get_if<PutTable>(&change))
-      for (const Column& column : put->table->clustering)
-        if (is_class_ordered(*column.type))
-          TRY_STATUS(require_format(format, FormatVersion{2}, "a clustering column of a custom type"));
-  return {};
-}
-
-Status check_keyspace_options(const CatalogCommand& command, FormatVersion format) {
-  for (const CatalogChange& change : command.changes) {
-    const auto* keyspace = std::get_if<PutKeyspace>(&change);
-    const auto* put = std::get_if<PutTable>(&change);
-    if ((keyspace != nullptr && keyspace->options != KeyspaceOptions{}) ||
-        (put != nullptr && retention_limits(put->table->options).is_shared))
-      return require_format(format, kKeyspaceOptionsFormat, "the retention or InfluxDB name of a keyspace");
-  }
-  return {};
-}
-
 Result<FormatVersion> apply_to_format(FormatVersion format, const CatalogCommand& command) {
   for (const CatalogChange& change : command.changes) {
     const auto* raise = std::get_if<RaiseFormat>(&change);
@@ -334,8 +315,9 @@ void encode_change(const CatalogChange& change, ByteWriter& out) {
     out.sized_bytes(lost->keyspace);
     out.sized_bytes(lost->name);
   } else if (const auto* role = std::get_if<PutRole>(&change)) {
-    out.u8(static_cast<uint8_t>(Kind::put_role));
+    out.u8(static_cast<uint8_t>(role->role.only.is_set() ? Kind::put_limited_role : Kind::put_role));
     encode_role(role->role, out);
+    if (role->role.only.is_set()) encode_limit(role->role.only, out);
   } else if (const auto* left = std::get_if<DropRole>(&change)) {
     out.u8(static_cast<uint8_t>(Kind::drop_role));
     out.unsigned_vint(left->role.raw);
@@ -410,6 +392,11 @@ Result<CatalogChange> decode_change(ByteReader& in) {
     }
     case Kind::put_role:
       return PutRole{decode_role(in)};
+    case Kind::put_limited_role: {
+      PutRole put{decode_role(in)};
+      TRY(put.role.only, decode_limit(in));
+      return put;
+    }
     case Kind::drop_role:
       return DropRole{decode_role_id(in)};
     case Kind::set_permissions: {
@@ -489,10 +476,7 @@ Result<CatalogState> apply(const CatalogState& state, const CatalogCommand& comm
   TRY(next.schema, apply(*state.schema, command));
   TRY(next.ring, apply_to_ring(state.ring, *state.schema, command));
   TRY(next.format, apply_to_format(state.format, command));
-  TRY_STATUS(check_clustering_types(command, next.format));
-  TRY_STATUS(check_keyspace_options(command, next.format));
-  for (const CatalogChange& change : command.changes)
-    if (std::holds_alternative<PutSite>(change)) TRY_STATUS(require_format(next.format, kSiteRolesFormat, "a site"));
+  TRY_STATUS(check_command_format(command, next.format));
   TRY(next.entries, apply_to_entries(state.entries, command, next.format));
   return next;
 }

@@ -9,6 +9,7 @@ namespace ringlet {
 
 bool HelpDeskTask::is_open_to(const Schema& schema, RoleId role) const {
   if (is_superuser(schema, role)) return true;
+  if (limit_of(schema, role).is_set()) return false;
   const auto granted = schema.access->grants.find(mbean_resource(mbean));
   if (granted == schema.access->grants.end()) return false;
   return std::ranges::any_of(schema.access->held_by(role), [&](RoleId held) {

@@ -180,6 +180,7 @@ Response Gate::tell(const Request& request) {
                             {"may_create", may_create_tables(*schema, session->identity.role)},
                             {"may_list_sites", kListingSites.is_open_to(*schema, session->identity.role)},
                             {"may_mute", kMutingAlerts.is_open_to(*schema, session->identity.role)},
+                            {"only", limit_of(*schema, session->identity.role).pairs()},
                             {"token", session->token}})};
 }
 

@@ -13,9 +13,10 @@ namespace {
 constexpr const char* kLinkPrefix = "display/";
 
 void link_fields(Fields& f, DisplayLink& link) {
-  f.version(1);
+  const uint8_t version = f.version(link.only.is_set() ? 2 : 1, 1, 2);
   f(link.created);
   f.exactly(link.hash, sizeof(Sha256Digest));
+  if (version == 2) f(link.only);
 }
 
 void restore_links(const EntryRestore& restore) {
@@ -57,18 +58,20 @@ std::map<std::string, DisplayLink> links_in(const CatalogEntries& entries) {
   return links;
 }
 
-bool opens_display(const CatalogEntries& entries, std::string_view secret) {
+std::optional<DisplayLink> link_of_secret(const CatalogEntries& entries, std::string_view secret) {
   const Bytes hash = link_for(secret, {}).hash;
   // Each display asks every few seconds, so only a link that has these bytes is decoded.
   for (auto it = entries.lower_bound(kLinkPrefix); it != entries.end() && it->first.starts_with(kLinkPrefix); ++it)
     if (it->second.contains(hash))
-      if (const auto link = decode_link(it->second); link && link->hash == hash) return true;
-  return false;
+      if (const auto link = decode_link(it->second); link && link->hash == hash) return *link;
+  return std::nullopt;
 }
 
 Result<SetEntry> plan_link(const CatalogEntries& entries, FormatVersion active, const std::string& name,
                            const DisplayLink& link, size_t memory_bytes) {
   TRY_STATUS(require_format(active, kOverviewFormat, "a display link"));
+  if (link.only.is_set())
+    TRY_STATUS(require_format(active, kTagLimitFormat, "a display link that is limited to tag values"));
   TRY_STATUS(check_name("a display link", name));
   if (entries.contains(kLinkPrefix + name))
     return fail(Errc::exists, "a display link named " + name + " exists: revoke it, or choose another name");

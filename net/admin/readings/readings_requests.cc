@@ -23,6 +23,7 @@
 #include "net/admin/readings/table_reader.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
+#include "core/query/limited_access.h"
 
 namespace ringlet::http {
 namespace {
@@ -234,7 +235,7 @@ Task<Result<std::string>> answer_chart(const ReadingsCall& call) {
 
 Result<TableRef> table_in_body(const Schema& schema, const JsonBody& body, const Identity& who) {
   const std::string keyspace = string_of(body, "keyspace"), name = string_of(body, "table");
-  TRY_STATUS(need(schema, who, Permission::select, table_resource(keyspace, name)));
+  TRY_STATUS(limit_of(schema, who.role).is_set() ? authorize_limited_read(schema, who, keyspace, name) : need(schema, who, Permission::select, table_resource(keyspace, name)));
   const TableRef table = schema.table(keyspace, name);
   if (!table) return fail(Errc::not_found, "the table " + printable(keyspace + '.' + name) + " does not exist");
   if (!series::describe(*table).has_readings())
@@ -264,6 +265,7 @@ RouteSpec readings_spec(std::string_view path, std::string_view help) {
       .field("keyspace", field::string.required(), "The table's keyspace.")
       .field("table", field::string.required(), "A table of readings, which the caller's role may read.")
       .strict()
+      .for_limited_logins()
       .example(R"({"keyspace": "plant", "table": "readings"})");
 }
 
