@@ -57,7 +57,7 @@ std::string empty_value(const Type& type) { return "blob_as_" + to_cql(type) + "
 Result<Bytes> parse_native(const Type& type, std::string_view text) {
   if (is_text(type)) return parse_text(type.kind, text);
   text = without_blanks(text);
-  if (text == empty_value(type)) return Bytes();
+  if (text.ends_with("(0x)") && text == empty_value(type)) return Bytes();
   return parse_text(type.kind, in_words_of_cql(type.kind, text));
 }
 

@@ -38,6 +38,7 @@ Result<std::unique_ptr<CqlPipeline>> CqlPipeline::open(const CqlTarget& target, 
     Connection connection;
     connection.socket = client.take_socket();
     for (size_t stream = window; stream-- > 0;) connection.free_streams.push_back(static_cast<int16_t>(stream));
+    connection.waiting.resize(window);
     pipeline->connections_.push_back(std::move(connection));
   }
   return pipeline;
@@ -64,7 +65,7 @@ void CqlPipeline::send(Row row) {
   options_.consistency = row.level = level_->code();
   append_execute(stream, ids_[row.statement], row.values, options_, connection.out);
   ++row.attempts;
-  connection.waiting.emplace(stream, std::move(row));
+  connection.waiting[static_cast<size_t>(stream)] = std::move(row);
 }
 
 Status CqlPipeline::turn(int wait_ms) {
@@ -122,23 +123,23 @@ Status CqlPipeline::receive(Connection& connection) {
 }
 
 Status CqlPipeline::handle(Connection& connection, const CqlAnswer& answer) {
-  auto node = connection.waiting.extract(answer.stream);
-  if (node.empty()) return fail(Errc::protocol, "the node sent a response that matches no request");
+  const auto stream = static_cast<uint16_t>(answer.stream);
+  std::optional<Row> row = stream < window_ ? std::exchange(connection.waiting[stream], std::nullopt) : std::nullopt;
+  if (!row) return fail(Errc::protocol, "the node sent a response that matches no request");
   connection.free_streams.push_back(answer.stream);
   const auto* error = std::get_if<CqlError>(&answer.body);
   if (error != nullptr && error->code == kCqlUnprepared)
     return fail(Errc::io, "the table's schema changed during the operation: " + error->message);
-  const bool awaits_replicas =
-      error != nullptr && error->code == kCqlUnavailable && level_->may_repeat(node.mapped().level);
-  if (awaits_replicas) --node.mapped().attempts;
-  if (awaits_replicas || (error != nullptr && is_worth_another_try(*error) && node.mapped().attempts < kAttemptsMax)) {
-    again_.push_back(std::move(node.mapped()));
+  const bool awaits_replicas = error != nullptr && error->code == kCqlUnavailable && level_->may_repeat(row->level);
+  if (awaits_replicas) --row->attempts;
+  if (awaits_replicas || (error != nullptr && is_worth_another_try(*error) && row->attempts < kAttemptsMax)) {
+    again_.push_back(std::move(*row));
     return {};
   }
   --in_flight_;
-  bytes_in_flight_ -= value_bytes_of(node.mapped());
+  bytes_in_flight_ -= value_bytes_of(*row);
   --connection.in_flight;
-  done_(node.mapped(), error);
+  done_(*row, error);
   return {};
 }
 

@@ -4,8 +4,8 @@
 
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "cli/client/cql_client.h"
@@ -49,7 +49,7 @@ class CqlPipeline {
     size_t sent = 0, taken = 0;
     size_t in_flight = 0;  // rows that wait to be sent again among them
     std::vector<int16_t> free_streams;
-    std::map<int16_t, Row> waiting;
+    std::vector<std::optional<Row>> waiting;  // by stream
   };
   CqlPipeline(size_t window, Done done) : window_(window), done_(std::move(done)) {}
   void send(Row row);

@@ -397,7 +397,7 @@ Status Importer::send(const CsvRecord& record) {
       by_default.reset();
     }
     pipeline_->push({row, *part, std::move(*values), by_default, lane});
-    if (row % 32 == 0) TRY_STATUS(turn(0));
+    if (is_turn_due(row)) TRY_STATUS(turn(0));
   }
   if (row % 256 == 0) {
     TRY_STATUS(keep_mark());
@@ -427,8 +427,15 @@ Status Importer::send_counters(uint64_t row, const CqlValues& values, size_t par
   return {};
 }
 
+// A turn costs two system calls for each connection, here and in the node. So it waits for many rows, unless they come slowly.
+bool Importer::is_turn_due(uint64_t row) const {
+  constexpr auto kDelayMax = std::chrono::milliseconds(2);
+  return row % 512 == 0 || (row % 32 == 0 && std::chrono::steady_clock::now() - last_turn_ >= kDelayMax);
+}
+
 Status Importer::turn(int wait_ms) {
   if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
+  last_turn_ = std::chrono::steady_clock::now();
   if (pipeline_) return pipeline_->turn(wait_ms);
   ::poll(nullptr, 0, wait_ms);
   return {};

@@ -3,7 +3,7 @@
 // else at the same place. Places and what is written are told by their hashes: where those of two are alike, one waits in vain.
 #pragma once
 
-#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "core/base/checksum.h"
@@ -24,27 +24,45 @@ inline uint64_t hash_of(const CqlValues& values, const std::vector<size_t>& some
   return hash;
 }
 
+// A table with open addressing, because an allocation for each row would be a tenth of an import.
 class RowsUnderWay {
  public:
   bool must_wait(const PlaceWritten& written) const {
-    const auto found = places_.find(written.place);
-    return found != places_.end() && found->second.what != written.what;
+    const Place& found = places_[find(written.place)];
+    return found.rows != 0 && found.written.what != written.what;
   }
   void add(const PlaceWritten& written) {
-    Place& place = places_[written.place];
-    place.what = written.what;
-    ++place.rows;
+    if (4 * used_ >= places_.size())
+      for (const Place& old : std::exchange(places_, std::vector<Place>(2 * places_.size())))
+        if (old.rows != 0) places_[find(old.written.place)] = old;
+    Place& place = places_[find(written.place)];
+    place.written = written;
+    if (place.rows++ == 0) ++used_;
   }
   void remove(const PlaceWritten& written) {
-    const auto found = places_.find(written.place);
-    if (--found->second.rows == 0) places_.erase(found);
+    size_t at = find(written.place);
+    if (--places_[at].rows != 0) return;
+    --used_;
+    for (at = after(at); places_[at].rows != 0; at = after(at)) {  // a search might no longer reach these
+      const Place moved = std::exchange(places_[at], {});
+      places_[find(moved.written.place)] = moved;
+    }
   }
 
  private:
   struct Place {
-    uint64_t what = 0, rows = 0;
+    PlaceWritten written;
+    uint64_t rows = 0;  // 0: it is free
   };
-  std::unordered_map<uint64_t, Place> places_;
+  size_t after(size_t at) const { return (at + 1) & (places_.size() - 1); }
+  size_t find(uint64_t place) const {
+    size_t at = after(static_cast<size_t>(place));
+    while (places_[at].rows != 0 && places_[at].written.place != place) at = after(at);
+    return at;
+  }
+
+  std::vector<Place> places_ = std::vector<Place>(16);  // a power of two
+  size_t used_ = 0;
 };
 
 }  // namespace ringlet::cli

@@ -6,6 +6,7 @@
 
 #include "core/base/must.h"
 #include "core/data/counter.h"
+#include "core/data/live_values.h"
 #include "core/data/plain_row_writer.h"
 
 namespace ringlet {
@@ -113,6 +114,42 @@ bool RowReader::next(CellView& cell) {
   good &= cell.has_path || (header & kPathAsWritten) == 0;
   if (!good) bad_ = true;
   return !bad();
+}
+
+// The row that an INSERT without a TTL or a collection writes: liveness, and values that have its timestamp. False: it is another one.
+static bool find_inserted_values(BytesView row, std::span<WantedValue> wanted) {
+  constexpr size_t kHeadBytes = 9;  // the flags, and a timestamp of eight bytes
+  const auto byte = [row](size_t at) { return size_t{static_cast<uint8_t>(row[at])}; };
+  if (row.size() < kHeadBytes || byte(0) != kHasLiveness || byte(1) != 0xFE) return false;
+  size_t at = kHeadBytes;
+  while (at + 3 < row.size()) {
+    const size_t column = byte(at);
+    size_t size = byte(at + 2);
+    if (column >= 0x80 || byte(at + 1) != (kLivenessTimestamp | kHasValue) || size >= 0xC0) return false;
+    at += 3;
+    if (size >= 0x80) size = (size & 0x3F) << 8 | byte(at++);
+    if (size > row.size() - at) return false;
+    for (WantedValue& each : wanted)
+      if (each.column.raw == column) each.value = BytesView(row.data() + at, size);
+    at += size;
+  }
+  return at == row.size();
+}
+
+bool find_live_values(BytesView row, Seconds now, std::span<WantedValue> wanted) {
+  for (WantedValue& each : wanted) each.value.reset();
+  if (find_inserted_values(row, wanted)) return true;
+  RowReader reader(row);
+  bool is_live = reader.liveness().live_at(now);
+  for (CellView cell; reader.next(cell); is_live = true) {
+    if (!cell.live_at(now)) return false;
+    for (WantedValue& each : wanted) {
+      if (each.column != cell.column) continue;
+      if (cell.has_path || cell.kind == CellKind::counter) return false;
+      each.value = cell.value;
+    }
+  }
+  return is_live && !reader.bad() && reader.deletion().none();
 }
 
 // --- writing -----------------------------------------------------------------------------------------------------------

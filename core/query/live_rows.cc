@@ -37,7 +37,8 @@ Status LiveRows::add_tombstones(uint32_t number) {
 
 Status LiveRows::count_dead_cells(uint32_t number) {
   if (!counts_expired_) counts_expired_ = table_ == nullptr || series::counts_expired_cells(*table_);
-  return add_tombstones(*counts_expired_ ? number : series::deletions_in_reading(row_, now_));
+  const bool is_before_rows = row_.empty();  // these are the tombstones that the stream has skipped
+  return add_tombstones(*counts_expired_ || is_before_rows ? number : series::deletions_in_reading(row_, now_));
 }
 
 Result<bool> LiveRows::show(const Fragment& fragment, const Deletion& covering, LiveItem& out) {

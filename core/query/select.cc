@@ -14,6 +14,7 @@
 #include "core/query/paging_state.h"
 #include "core/query/read_limits.h"
 #include "core/query/select_runs.h"
+#include "core/query/sieved_stream.h"
 #include "core/replication/series/table_watch.h"
 
 namespace ringlet {
@@ -129,7 +130,11 @@ class SelectRun {
     return request_.bound.where.values.empty() ? request_.tombstones.fail : UINT32_MAX;
   }
 
-  Task<Status> run_read(FragmentStream& stream, bool reversed) {
+  Task<Status> run_read(FragmentStream& source, bool reversed) {
+    uint32_t skipped_tombstones = 0;
+    if (ShortcutStream* const shortcut = ShortcutStream::of(source)) shortcut->skip_dead_head(skipped_tombstones);
+    std::optional<SievedStream> sieved;
+    FragmentStream& stream = sieve_ ? sieved.emplace(source, *plan_.table(), *sieve_, counts_, folds_runs_) : source;
     LiveRows rows(stream, request_.now, reversed, tombstones_max(), plan_.table().get());
     const struct Counted {  // also those of a read that fails
       LiveRows& rows;
@@ -151,6 +156,7 @@ class SelectRun {
         has_large_answer_ = memory_.held() != 0;
       }
       CO_TRY_STATUS(take(item, rows));
+      if (skipped_tombstones != 0) CO_TRY_STATUS(rows.count_tombstones(std::exchange(skipped_tombstones, 0)));
       if (folds_runs_ && item.kind == LiveItem::Kind::row) CO_TRY_STATUS(fold_following_rows(item, rows));
       if (is_time_to_look(item)) {
         CO_TRY_STATUS(context_.check());
@@ -392,6 +398,7 @@ class SelectRun {
     merged_bytes_ += near.cells.size();
     nearest_.push_back(std::move(near));
     std::ranges::push_heap(nearest_, {}, &Near::farness);
+    if (sieve_ && nearest_.size() == limit_) sieve_->set_similarity_to_beat(nearest_.front().similarity);
     return check_size();
   }
 
@@ -463,6 +470,7 @@ class SelectRun {
   ReadSource& source_;
   RequestContext context_;
   cql::SelectionRun run_;
+  const std::unique_ptr<RowSieve> sieve_ = RowSieve::of(request_, run_);
   cql::RowInput input_;
   uint64_t limit_;
   uint64_t rows_left_in_page_ = UINT64_MAX, left_in_partition_ = UINT64_MAX;

@@ -20,6 +20,8 @@ void trace_counts(const SelectCounts& counts, TraceSink& trace) {
                                  std::to_string(counts.sources.out_of_range) + " out of range");
   if (counts.rows_from_columns != 0)
     trace.event("Aggregated " + counted(counts.rows_from_columns, "row") + " from column blocks");
+  if (counts.rows_from_lists != 0)
+    trace.event("Tested or aggregated " + counted(counts.rows_from_lists, "row") + " in blocks, without their keys");
 }
 
 Result<std::optional<PagingState>> resumed_state(const SelectRequest& request) {

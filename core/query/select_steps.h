@@ -9,6 +9,7 @@ namespace ringlet {
 struct SelectCounts : SeriesReadCounts {
   ReadCounts sources;  // of a traced request
   Bytes prefix;        // of the last partition
+  uint64_t rows_from_lists = 0;
 };
 void trace_counts(const SelectCounts& counts, TraceSink& trace);
 

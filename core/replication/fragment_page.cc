@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/data/keys.h"
+#include "core/replication/page_rows.h"
 
 namespace ringlet {
 namespace {
@@ -100,6 +101,44 @@ void PageReader::next(Fragment& out) {
   MUST(!in_.done() && unpack(in_, out));
   if (out.kind == Fragment::Kind::partition) prefix_ = out.prefix;
   out.prefix = prefix_;
+}
+
+PageRows::PageRows(const FragmentPage& page) : packed_(page.packed()) {
+  ByteReader in(packed_);
+  size_t whole = 0;  // rows of partitions that have ended
+  BytesView prefix;
+  bool is_plain = false;
+  for (Fragment fragment; !in.done();) {
+    MUST(unpack(in, fragment));
+    if (fragment.kind == Fragment::Kind::partition) {
+      if (!is_plain || rows_.size() == whole) {
+        rows_.resize(whole);
+        gaps_.push_back(whole);
+      }
+      whole = rows_.size();
+      prefix = fragment.prefix;
+      is_plain = fragment.deletion.none() && prefix.size() >= sizeof(uint64_t);
+      continue;
+    }
+    is_plain &= fragment.kind == Fragment::Kind::row && !fragment.row.empty() && fragment.row.size() < kLargeRowBytes;
+    if (is_plain)
+      rows_.emplace_back(load_big<uint64_t>(prefix.data()), prefix, fragment.position, fragment.row,
+                         rows_.size() == whole);
+  }
+  rows_.resize(whole);
+  gaps_.push_back(whole);
+}
+
+RowList PageRows::from(BytesView prefix) {
+  while (at_ < rows_.size() && rows_[at_].prefix < prefix) ++at_;
+  end_ = at_ < rows_.size() && rows_[at_].prefix == prefix ? *std::ranges::upper_bound(gaps_, at_) : at_;
+  return rest();
+}
+
+PageReader PageRows::pass(size_t count) {
+  at_ += count;
+  const BytesView last = rows_[at_ - 1].row;  // with which its fragment ends
+  return PageReader(packed_.substr(static_cast<size_t>(last.data() - packed_.data()) + last.size()));
 }
 
 ReadPosition end_of(const FragmentPage& page) {

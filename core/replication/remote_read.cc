@@ -7,6 +7,7 @@
 #include "core/data/keys.h"
 #include "core/replication/borrowed_stream.h"
 #include "core/replication/fragment_page.h"
+#include "core/replication/page_rows.h"
 #include "core/storage/columns/column_run.h"
 #include "core/storage/stream/merge_stream.h"
 
@@ -69,13 +70,14 @@ class CarriedRuns {
 };
 
 // The fragments of one shard. Lives on the caller's executor; read_ is made and destroyed on the owner's.
-class RemoteStream final : public FragmentStream {
+class RemoteStream final : public ShortcutStream {
  public:
   RemoteStream(Shards& shards, ShardId owner, TableId table, const ReadRange& range, uint32_t rows_hint)
       : shards_(shards), owner_(owner), table_(table), range_(range), rows_wanted_(std::clamp(rows_hint, 1u, 1024u)) {}
   ~RemoteStream() override { MUST(!read_); }  // close() has ended the read on its owner's thread
 
   Result<Step> next(Fragment& out) override {
+    is_passed_ = false;
     if (runs_.has_rows()) return runs_.next_row(prefix_, out);
     while (!reader_.at_end()) {
       reader_.next(out);
@@ -95,6 +97,7 @@ class RemoteStream final : public FragmentStream {
   }
 
   void skip_partition() override {
+    if (is_passed_) return;
     skipping_ = true;
     runs_.skip();
   }
@@ -104,6 +107,21 @@ class RemoteStream final : public FragmentStream {
     runs_wanted_at_ = request.now;
     return runs_.take(request, run);
   }
+
+  // Later pages are filled from lists too, once the reader has asked for one.
+  Result<RowList> list_rows(PartitionRows kind) override {
+    if (!scans_whole_partitions(range_) || runs_.bytes() != 0) return RowList{};
+    lists_wanted_ = kind;
+    if (!listed_) listed_.emplace(page_);
+    return is_passed_ ? listed_->rest() : listed_->from(prefix_);
+  }
+
+  void pass_rows(size_t count) override {
+    reader_ = listed_->pass(count);
+    is_passed_ = true;
+  }
+
+  void skip_dead_head(uint32_t& tombstones) override { skipped_tombstones_ = &tombstones; }
 
   Task<void> close() {
     if (!read_) co_return;
@@ -122,14 +140,17 @@ class RemoteStream final : public FragmentStream {
   Task<Status> fill(Shard& shard, const RequestContext& context) {
     if (!read_) {
       CO_TRY(read_, co_await shard.engine.read_in_turn(table_, range_, context));
+      shortcuts_ = ShortcutStream::of(read_->stream());
+      if (shortcuts_ != nullptr && skipped_tombstones_ != nullptr) shortcuts_->skip_dead_head(*skipped_tombstones_);
     } else if (skipping_) {
       read_->stream().skip_partition();
     }
     if (page_.bytes() > 2 * kPageBytes) (void)std::exchange(page_, FragmentPage());  // frees a large row's memory
+    listed_.reset();
     page_.clear();
     runs_.clear();
     uint32_t rows = 0;
-    for (Fragment fragment; page_.bytes() + runs_.bytes() < kPageBytes && rows < rows_wanted_;) {
+    for (Fragment fragment; has_room(rows);) {
       CO_TRY(const Step step, read_->stream().next(fragment));
       // The next row may be large, and the partitions of all other shards may come first.
       if (step == Step::blocked && !page_.empty() && !range_.one_partition) break;
@@ -142,6 +163,11 @@ class RemoteStream final : public FragmentStream {
         read_.reset();  // close() needs no hop then
         break;
       }
+      if (lists_wanted_ && shortcuts_ != nullptr && fragment.kind == Fragment::Kind::partition &&
+          fragment.deletion.none()) {
+        CO_TRY(const bool has_added, add_lists(*lists_wanted_, rows));
+        if (has_added) continue;
+      }
       page_.add(fragment);
       rows += fragment.kind == Fragment::Kind::row ? 1 : 0;
       const bool wants_run = runs_wanted_at_ && fragment.kind == Fragment::Kind::row;
@@ -150,6 +176,23 @@ class RemoteStream final : public FragmentStream {
     rows_wanted_ = std::min(rows_wanted_ * 2, 1024u);
     reader_.open(page_);
     co_return Status{};
+  }
+
+  bool has_room(uint32_t rows) const { return page_.bytes() + runs_.bytes() < kPageBytes && rows < rows_wanted_; }
+
+  Result<bool> add_lists(PartitionRows kind, uint32_t& rows) {
+    const uint32_t before = rows;
+    while (has_room(rows)) {
+      TRY(const RowList list, shortcuts_->list_rows(kind));
+      if (list.empty()) break;
+      for (const ListedRow& each : list) {
+        if (each.begins_partition) page_.add({.kind = Fragment::Kind::partition, .prefix = each.prefix});
+        page_.add({.kind = Fragment::Kind::row, .position = each.position, .row = each.row});
+      }
+      rows += static_cast<uint32_t>(list.size());
+      shortcuts_->pass_rows(list.size());
+    }
+    return rows != before;
   }
 
   Shards& shards_;
@@ -163,7 +206,11 @@ class RemoteStream final : public FragmentStream {
   BytesView prefix_;  // of the last fragment that reader_ gave
   CarriedRuns runs_{range_.reversed};
   std::optional<Seconds> runs_wanted_at_;
-  bool at_end_ = false, skipping_ = false;
+  ShortcutStream* shortcuts_ = nullptr;  // the stream of read_, or null
+  std::optional<PartitionRows> lists_wanted_;
+  std::optional<PageRows> listed_;  // of page_
+  uint32_t* skipped_tombstones_ = nullptr;
+  bool at_end_ = false, skipping_ = false, is_passed_ = false;
 };
 
 class RemoteRead final : public CoordinatedRead {

@@ -7,6 +7,7 @@
 #include "core/base/planted.h"
 #include "core/data/keys.h"
 #include "core/data/shard_of.h"
+#include "core/storage/dead_heads.h"
 #include "core/storage/engine.h"
 #include "core/storage/gap.h"
 #include "core/storage/index/index_lookup.h"
@@ -117,10 +118,11 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   }
   sources_.clear();
   read->files_ = store->files;
+  std::unique_ptr<DeadHeadStream> head = DeadHeadStream::of_read(*store, range);
   if (store->retention.is_split()) [[unlikely]]
     add_split_sources(*read, *store, range);
   else
-    add_sources(*read, *store, range);
+    add_sources(*read, *store, head ? head->range() : range);
   if (sources_.size() > 1)
     for (const auto& source : sources_) defer_rows(*source);
   read->stream_ = merge_all(sources_, range.reversed);
@@ -131,6 +133,10 @@ Result<std::unique_ptr<EngineRead>> Engine::read(TableId table, const ReadRange&
   if (const size_t bytes = store->largest_row_bytes(); bytes != 0 && shard_->options.large_rows != nullptr) [[unlikely]]
     read->stream_ = with_large_row_gate(std::move(read->stream_), *shard_->options.large_rows,
                                         std::min(bytes, shard_->options.row_bytes_max), range.one_partition);
+  if (head) {
+    head->read_from(std::move(read->stream_));
+    read->stream_ = std::move(head);
+  }
   return read;
 }
 

@@ -7,6 +7,7 @@
 #include "core/data/logged_mutation.h"
 #include "core/data/rollup_note.h"
 #include "core/storage/change_feed.h"
+#include "core/storage/dead_heads.h"
 #include "core/storage/engine.h"
 #include "core/storage/flusher.h"
 #include "core/storage/many_tables.h"
@@ -207,6 +208,7 @@ void Engine::make_visible(TableStore& store, BytesView encoded, Token token) {
   Memtable& memtable = *store.active;
   const size_t before = memtable.bytes(), largest_before = memtable.largest_row_bytes();
   last_ = Sequence{last_.raw + 1};
+  if (store.dead_heads && !store.dead_heads->empty()) store.dead_heads->note_write(store, prefix_, encoded, last_);
   memtable.apply(mutation, prefix_, last_, newest_pin());
   shard_->active_bytes += memtable.bytes() - before;
   if (memtable.largest_row_bytes() != largest_before) [[unlikely]]

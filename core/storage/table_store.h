@@ -28,6 +28,7 @@
 namespace ringlet {
 
 class ChangeFeed;
+class DeadHeads;
 struct ManifestFile;
 
 // The files of the oldest frozen memtable, written but not committed. After a failed commit the next attempt reuses them.
@@ -99,6 +100,7 @@ struct TableStore {
   size_t row_bytes = 0;                                            // the largest mean row size of any file
   size_t largest_block_bytes = 0;                                  // of any file; 0: none is large
   std::shared_ptr<RowCache> rows;
+  std::shared_ptr<DeadHeads> dead_heads;        // null until a slice is read
   std::shared_ptr<const ValueIndex> index;      // null: the table has none
   ChangeFeed* feed = nullptr;                   // null: nobody follows the writes
   StoreRef change_log;                          // null: the table has none

@@ -8,6 +8,7 @@
 # run.sh dashboard [ARGUMENTS] measures twenty InfluxQL panels beside InfluxDB, and run.sh alert_cost 100 alert rules.
 # run.sh gateway_chain [ARGUMENTS] measures the path from Mosquitto to InfluxDB beside Telegraf.
 # run.sh queries [ARGUMENTS] measures queries of many series beside QuestDB, DuckDB, SQLite and InfluxDB.
+# run.sh plain_tables [ARGUMENTS] measures scans and imports beside SQLite, and vector search beside numpy.
 # The first ends with "N passed, N failed": a run that could not be made is a failure; how fast it was is for a reader to judge.
 set -euo pipefail
 source "$(dirname "$0")/../../toolchains/lib.sh"
@@ -19,7 +20,7 @@ if [ "${1:-}" = engine ]; then
   command -v db_bench >/dev/null || as_root apt-get install -y -qq rocksdb-tools >/dev/null
   exec python3 -B tests/bench/engine_bench.py "$@"
 fi
-if [[ "${1:-}" =~ ^(ring|ingest|dashboard|gateway_chain|queries)$ ]]; then
+if [[ "${1:-}" =~ ^(ring|ingest|dashboard|gateway_chain|queries|plain_tables)$ ]]; then
   cmake --build build/release --target ringlet >/dev/null
   exec "tests/bench/$1.sh" "${@:2}"
 fi

@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "core/base/must.h"
+#include "core/cql/expr/cells_within.h"
 #include "core/data/value.h"
 
 namespace ringlet::cql {
@@ -60,18 +61,21 @@ size_t path_field(const CellView& cell) {
 
 Bytes assemble(const Type& type, const CellRun& cells) {
   MUST(type.is_multi_cell() && !cells.empty());
-  if (type.kind == TypeKind::user) return assemble_fields(type, cells);
+  return type.kind == TypeKind::user ? assemble_fields(type, cells) : assemble_cells(type, cells, 0, cells.size());
+}
+
+Bytes assemble_cells(const Type& collection, const CellRun& cells, size_t first, size_t end) {
   Bytes whole;  // as join_elements() has it, without a place for each element meanwhile
   ByteWriter out(whole);
   const auto append = [&out](BytesView part) {
     out.big(static_cast<int32_t>(part.size()));
     out.bytes(part);
   };
-  out.big(static_cast<int32_t>(cells.size()));
-  cells.each([&](const CellView& cell) {
-    if (type.kind != TypeKind::list) append(path_key(type, cell));
-    if (type.kind != TypeKind::set) append(cell.value);
-  });
+  out.big(static_cast<int32_t>(end - first));
+  for (auto cell = cells.from(first); first < end; ++first, ++cell) {
+    if (collection.kind != TypeKind::list) append(path_key(collection, *cell));
+    if (collection.kind != TypeKind::set) append(cell->value);
+  }
   return whole;
 }
 

@@ -1,8 +1,10 @@
 // ALLOW FILTERING's tests of one row.
 #include <algorithm>
 
+#include "core/cql/expr/cells_within.h"
 #include "core/cql/expr/multi_cell.h"
 #include "core/cql/plan/restrictions.h"
+#include "core/cql/plan/value_test.h"
 #include "core/data/value.h"
 
 namespace ringlet::cql {
@@ -68,6 +70,12 @@ bool looks_inside(const ColumnTest& test) {
   return test.map_entry || test.op == Op::contains || test.op == Op::contains_key;
 }
 
+bool looks_up_key(const ColumnTest& test) {
+  if (test.text) return false;
+  if (test.column->type->kind == TypeKind::set) return test.op == Op::contains;
+  return test.column->type->kind == TypeKind::map && (test.map_entry || test.op == Op::contains_key);
+}
+
 bool contains(const ColumnTest& test, Parts parts) {
   const Type& type = *test.column->type;
   if (test.text) {
@@ -106,6 +114,12 @@ bool matches_test(const ColumnTest& test, const RowInput& row) {
     const auto components = test.from == ColumnTest::From::clustering ? row.clustering() : row.partition_key();
     return test.at < components.size() && matches_value(test, components[test.at]);
   }
+  if (const Type& type = *test.column->type; type.is_multi_cell() && looks_up_key(test)) {
+    const CellRun& cells = row.column(test.at).elements;
+    const auto [first, end] = cells_within(type, cells, test.values[0], test.values[0]);
+    return first != end &&
+           (!test.map_entry || compare_values(*type.parameters[1], cells[first].value, test.values[1]) == 0);
+  }
   if (looks_inside(test)) {
     const auto parts = row.parts(test.at);
     return parts && contains(test, *parts);
@@ -127,6 +141,8 @@ bool matches_tuple(const Table& table, const TupleTest& test, const RowInput& ro
 }
 
 }  // namespace
+
+bool passes_test(const ColumnTest& test, BytesView value) { return matches_value(test, value); }
 
 bool RowFilter::matches_tags(const RowInput& row) const {
   return std::ranges::all_of(tests,

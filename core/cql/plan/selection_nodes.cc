@@ -2,6 +2,7 @@
 #include "core/cql/plan/selection_nodes.h"
 
 #include "core/base/answer_too_large.h"
+#include "core/cql/expr/cells_within.h"
 #include "core/cql/expr/multi_cell.h"
 #include "core/cql/expr/number.h"
 #include "core/data/value.h"
@@ -243,12 +244,25 @@ Result<TermValue> element_key(const ElementKey& key, const Evaluation& evaluatio
   return value;
 }
 
+// Null unless the node is a column that is stored as many cells.
+const CellRun* cells_of(const SelectionNode& node, const RowInput& row) {
+  const auto slot = node.slot();
+  return slot && node.type()->is_multi_cell() ? &row.column(*slot).elements : nullptr;
+}
+
 class ElementNode : public SelectionNode {
  public:
   ElementNode(NodeRef of, ElementKey key)
       : SelectionNode(element_type(*of->type())), of_(std::move(of)), key_(std::move(key)) {}
   Result<TermValue> value(const RowInput& row, const SelectionState& state) const override {
     TRY(const TermValue key, element_key(key_, state.evaluation));
+    if (const CellRun* const cells = cells_of(*of_, row)) {
+      const Type& type = *of_->type();
+      const auto [first, end] = cells_within(type, *cells, key.bytes(), key.bytes());
+      if (first == end) return TermValue::null();
+      const CellView cell = (*cells)[first];
+      return type.kind == TypeKind::map ? TermValue::borrow(cell.value) : TermValue::own(path_key(type, cell));
+    }
     Opened whole;
     TRY_STATUS(whole.open(*of_, row, state));
     const auto at = element_at(*of_->type(), whole.parts(), key.bytes());
@@ -276,6 +290,9 @@ struct ElementBounds {
   std::pair<size_t, size_t> within(const Type& collection, Parts parts) const {
     return elements_within(collection, parts, view(from), view(to));
   }
+  std::pair<size_t, size_t> within(const Type& collection, const CellRun& cells) const {
+    return cells_within(collection, cells, view(from), view(to));
+  }
 
  private:
   static std::optional<BytesView> view(const TermValue& bound) {
@@ -289,6 +306,7 @@ class SliceNode : public SelectionNode {
       : SelectionNode(frozen_type(of->type())), of_(std::move(of)), from_(std::move(from)), to_(std::move(to)) {}
   Result<TermValue> value(const RowInput& row, const SelectionState& state) const override {
     TRY(const ElementBounds bounds, ElementBounds::of(from_, to_, state.evaluation));
+    if (const CellRun* const cells = cells_of(*of_, row)) return of_cells(*cells, bounds);
     Opened whole;
     TRY_STATUS(whole.open(*of_, row, state));
     if (whole.is_null()) return TermValue::null();
@@ -301,6 +319,12 @@ class SliceNode : public SelectionNode {
   }
 
  private:
+  TermValue of_cells(const CellRun& cells, const ElementBounds& bounds) const {
+    const auto [first, end] = bounds.within(*of_->type(), cells);
+    if (first == end) return TermValue::null();
+    return TermValue::own(assemble_cells(*of_->type(), cells, first, end));
+  }
+
   NodeRef of_;
   ElementKey from_, to_;
 };
@@ -367,14 +391,17 @@ class CellTimeNode : public SelectionNode {
   Result<std::pair<size_t, size_t>> choose(const RowInput& row, const Evaluation& evaluation) const {
     const size_t all = of_->is_multi_cell() ? row.column(slot_).elements.size() : 1;
     if (!choice_.field && !choice_.element.term && !choice_.sliced) return std::pair(size_t{0}, all);
+    ElementBounds bounds;
+    if (choice_.sliced) {
+      TRY(bounds, ElementBounds::of(choice_.from, choice_.to, evaluation));
+    } else if (!choice_.field) {
+      TRY(bounds.from, element_key(choice_.element, evaluation));
+      bounds.to = TermValue::borrow(bounds.from.bytes());
+    }
+    if (!choice_.field && of_->is_multi_cell()) return bounds.within(*of_, row.column(slot_).elements);
     TRY(const Parts parts, row.parts(slot_));
     if (choice_.field) return std::pair(size_t{0}, size_t{parts[*choice_.field].has_value()});
-    if (choice_.sliced) {
-      TRY(const ElementBounds bounds, ElementBounds::of(choice_.from, choice_.to, evaluation));
-      return bounds.within(*of_, parts);
-    }
-    TRY(const TermValue key, element_key(choice_.element, evaluation));
-    return elements_within(*of_, parts, key.bytes(), key.bytes());
+    return bounds.within(*of_, parts);
   }
 
   // Of a user type that is stored by field: a place for each in the list.

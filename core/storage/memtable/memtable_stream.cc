@@ -7,12 +7,13 @@
 #include "core/storage/memtable/partition.h"
 #include "core/storage/sstable/large_blocks.h"
 #include "core/storage/stream/range_list.h"
+#include "core/storage/stream/shortcut_stream.h"
 
 namespace ringlet {
 namespace {
 
 // Walks partitions forwards and, in each, the slices in the asked direction, ordinary rows, packed rows and range boundaries side by side.
-class MemtableStream final : public FragmentStream {
+class MemtableStream final : public ShortcutStream {
  public:
   MemtableStream(const Table& table, const Memtable::Partitions::Node* first, const ReadRange& range, Sequence at,
                  bool is_gated, Sequence since = Sequence{0})
@@ -90,9 +91,68 @@ class MemtableStream final : public FragmentStream {
     packed_.take_columns(limit, out);
     return true;
   }
+  // What the reader sees does not change, so a list stays valid through later writes.
+  Result<RowList> list_rows(PartitionRows /*kind*/) override {
+    const bool is_whole = state_ == State::partition || (state_ == State::static_row && slices_ == &range_.slices);
+    if (node_ == nullptr || !is_whole || is_gated_ || since_.raw != 0 || !scans_whole_partitions(range_))
+      return RowList{};
+    if (!list_) list_ = std::make_unique<List>();
+    List& list = *list_;
+    while (list.passed < list.rows.size() && list.nodes[list.passed] != node_ &&
+           list.rows[list.passed].prefix < node_->key())
+      ++list.passed;
+    if (list.passed == list.rows.size()) fill_list();
+    if (list.rows.empty() || list.nodes[list.passed] != node_) return RowList{};
+    return within_range(RowList(list.rows).subspan(list.passed), range_);
+  }
+  void pass_rows(size_t count) override {
+    list_->passed += count;
+    node_ = list_->nodes[list_->passed - 1];
+    next_partition();
+  }
 
  private:
   enum class State : uint8_t { partition, static_row, slice, rows };
+
+  struct List {
+    static constexpr size_t kRowsMax = 64, kBytesMax = 32u << 10;
+    std::vector<ListedRow> rows;
+    std::vector<const Memtable::Partitions::Node*> nodes;  // of each row
+    size_t passed = 0, bytes = 0;
+  };
+
+  void fill_list() {
+    List& list = *list_;
+    list.rows.clear();
+    list.nodes.clear();
+    list.passed = list.bytes = 0;
+    for (const auto* node = node_; node != nullptr; node = node->next[0]) {
+      prefetch_partition(node->next[0]);
+      const size_t before = list.rows.size();
+      if (!list_partition(*node) || list.rows.size() == before) return list.rows.resize(before);
+      list.nodes.resize(list.rows.size(), node);
+    }
+  }
+
+  // False: it is not plain, has a row that must be merged, or does not fit.
+  bool list_partition(const Memtable::Partitions::Node& node) {
+    const Memtable::Partition& partition = node.payload;
+    if (partition.tombstones != nullptr || partition.static_row != nullptr || partition.packed != nullptr) return false;
+    List& list = *list_;
+    const size_t before = list.rows.size();
+    const auto add = [&](BytesView position, const Memtable::Version* version) {
+      while (version != nullptr && version->at > at_) version = version->older;
+      if (version == nullptr) return true;
+      list.bytes += version->bytes;
+      list.rows.emplace_back(node.head, node.key(), position, version->view(), list.rows.size() == before);
+      return version->older == nullptr && list.rows.size() <= List::kRowsMax && list.bytes <= List::kBytesMax;
+    };
+    if (!add({}, partition.bare_row)) return false;
+    for (const auto* row = partition.rows != nullptr ? partition.rows->front() : nullptr; row != nullptr;
+         row = row->next[0])
+      if (!add(row->key(), row->payload)) return false;
+    return true;
+  }
 
   struct LargeRow {
     const Memtable::Version* newest = nullptr;
@@ -300,6 +360,7 @@ class MemtableStream final : public FragmentStream {
   std::vector<BytesView> parts_;
   Bytes merged_;
   std::unique_ptr<PackedRun> run_;
+  std::unique_ptr<List> list_;
   bool is_packed_used_ = false;  // the cursor stays at a yielded row, because it holds that row's position
   bool offers_runs_ = false, is_offer_due_ = false;
   PackedCursor packed_;

@@ -40,6 +40,10 @@ Status KeyCursor::step() {
   if (state_ != State::standing) return {};
   if (backwards_ ? block_.previous() : block_.next()) return {};
   if (block_.bad()) return corrupt("a data block is corrupt");
+  return leave_block();
+}
+
+Status KeyCursor::leave_block() {
   source_.scanning(backwards_);
   return begin_index_step();
 }

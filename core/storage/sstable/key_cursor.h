@@ -17,6 +17,7 @@ class KeyCursor {
   KeyBuffer& target() { return target_; }  // fill it, then
   Status seek(bool backwards);             // the first key at or above it, or the last one below it
   Status step();                           // one further in the direction of the last seek
+  Status leave_block();                    // like step() from the block's last key
   void let_go_of_block();                  // settle() reads the block again, and stands at the same key
   void end_with_partition() { ends_with_partition_ = true; }  // steps do not load a block that begins another partition
   Result<Step> settle();
@@ -24,6 +25,7 @@ class KeyCursor {
 
   BytesView key() const { return block_.key(); }
   BytesView value() const { return block_.value(); }
+  BytesView block() const { return bytes_.bytes(); }
   bool in_columns() const { return block_.has_columns(); }  // such a block has only rows, of one partition
   bool take_run(const RunRequest& request, BytesView slice_edge, bool with_current, RowRun& run) {
     return settled() && in_columns() && block_.take_run(request, slice_edge, backwards_, with_current, run);

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "core/base/must.h"
+#include "core/data/keys.h"
+#include "core/storage/sstable/block_rows.h"
 #include "core/storage/sstable/large_blocks.h"
 
 namespace ringlet {
@@ -309,6 +311,55 @@ bool BlockCursor::seek_at_most(BytesView target) {
   while (next_ != group_end && next() && key() <= target) last_good = next_;
   if (bad_ || last_good == nullptr) return fail_block();
   return last_good == next_ || walk_to(group, last_good);
+}
+
+BytesView BlockRows::keep_key(BytesView start, BytesView end) {
+  const size_t at = keys_.size();
+  if (start.size() + end.size() > keys_.capacity() - at) return {};
+  keys_.append(start).append(end);
+  return BytesView(keys_).substr(at);
+}
+
+void BlockRows::list(BytesView key, BytesView value, BytesView block, PartitionRows kind) {
+  constexpr size_t kRowsMax = 128, kKeyBytesMax = 4096, kPrefetchedBytesMax = 8192, kLineBytes = 64;
+  constexpr size_t kTagAndKindBytes = 2, kKeyBytesLeast = sizeof(uint64_t) + kEscapedEnd.size() + kTagAndKindBytes;
+  const char* at = value.data() + value.size();
+  const char* const end = block.data() + block.size();
+  // Each entry says where the next one is, so the processor cannot fetch them ahead by itself.
+  for (size_t i = 0; i < std::min(static_cast<size_t>(end - at), kPrefetchedBytesMax); i += kLineBytes)
+    __builtin_prefetch(at + i);
+  rows_.clear();
+  keys_.clear();
+  keys_.reserve(kKeyBytesMax);
+  passed_ = 0;
+  ends_with_block_ = false;
+  size_t whole = 0;  // rows of partitions that have ended
+  BytesView prefix;
+  for (key = keep_key(key, {}); key.size() >= kKeyBytesLeast;) {
+    const bool begins = kind == PartitionRows::one || rows_.empty() || !key.starts_with(prefix);
+    if (begins) {
+      whole = rows_.size();
+      prefix = key.substr(0, kind == PartitionRows::one ? key.size() - kTagAndKindBytes : partition_prefix_bytes(key));
+    }
+    if (rows_.size() == kRowsMax || prefix.empty() || key.size() < prefix.size() + kTagAndKindBytes) break;
+    const bool is_row = static_cast<KeyTag>(key[prefix.size()]) == KeyTag::rows && key.back() == '\x01';
+    if (!is_row || value.empty() || value.size() >= kLargeBlockBytes) break;
+    const BytesView position(key.data() + prefix.size() + 1, key.size() - prefix.size() - kTagAndKindBytes);
+    rows_.emplace_back(load_big<uint64_t>(key.data()), prefix, position, value, begins);
+    ends_with_block_ = at == end && kind == PartitionRows::one;
+    if (ends_with_block_) return;
+    BlockEntry entry{};
+    if (at == end || !read_entry(at, end, entry) || entry.shared > key.size()) break;
+    key = entry.shared == 0 ? entry.suffix : keep_key(key.substr(0, entry.shared), entry.suffix);
+    value = entry.value;
+    at = entry.next;
+  }
+  rows_.resize(whole);
+}
+
+bool BlockRows::move_to(BytesView value) {
+  while (passed_ < rows_.size() && rows_[passed_].row.data() < value.data()) ++passed_;
+  return passed_ < rows_.size() && rows_[passed_].row.data() == value.data();
 }
 
 }  // namespace ringlet

@@ -113,22 +113,45 @@ Result<bool> SstableSource::get(BlockKind kind, const BlockPlace& place, BlockCa
     }
   }
   if (cached_bytes != 0 || is_large(kind, place.bytes)) return blocked_on(kind, place, cached_bytes);
-  BlockCache::Scratch& scratch = file_.cache->scratch();
+  BlockLayout& layout = file_.cache->scratch().layout;
   BytesView stored = in_window(place);
-  const bool read_before = !stored.empty();
-  if (!read_before) {
-    if (scratch.stored.size() < place.bytes) scratch.stored.resize(place.bytes);
-    const std::span<char> into(scratch.stored.data(), place.bytes);
-    TRY(const auto read, file_.file->read_cached(place.offset, into));
-    if (read != place.bytes) return blocked_on(kind, place);
-    stored = {into.data(), into.size()};
+  const bool read_before = !stored.empty() && !is_window_from_page_cache_;
+  if (stored.empty()) {
+    TRY(stored, read_cached(place));
+    if (stored.empty()) return blocked_on(kind, place);
   }
   TRY(const SealedBlock sealed, verify(kind, place, stored));
   if (is_large(kind, sealed.bytes)) return blocked_on(kind, place, sealed.bytes);
-  TRY(BlockCache::Handle fresh, unpack(kind, place, sealed, scratch.layout));
+  TRY(BlockCache::Handle fresh, unpack(kind, place, sealed, layout));
   using From = BlockCache::From;
   block = file_.cache->insert(key, std::move(fresh), read_before ? From::medium : From::page_cache);
   return true;
+}
+
+// A system call costs more than copying a block. So a scan that has found none of its last blocks in the cache reads several at a time.
+Result<BytesView> SstableSource::read_cached(const BlockPlace& place) {
+  constexpr size_t kCachedAheadBytesMost = 64u << 10, kIndexBlocksBytes = 8u << 10;
+  const bool follows =
+      place.offset <= last_read_end_ + kIndexBlocksBytes && place.offset + place.bytes > last_read_end_;
+  const bool is_scan = !backwards_ && ahead_bytes_ != 0 && ahead_bytes_ == ahead_bytes_most_;
+  if (!follows || !is_scan) bytes_in_a_row_ = 0;
+  const size_t ahead = std::min({bytes_in_a_row_ / 4, ahead_bytes_, kCachedAheadBytesMost});
+  const bool reads_ahead = ahead > place.bytes;
+  const auto bytes =
+      static_cast<size_t>(reads_ahead ? std::min<uint64_t>(ahead, file_.blocks_end() - place.offset) : place.bytes);
+  Bytes& buffer = reads_ahead ? window_ : file_.cache->scratch().stored;
+  if (reads_ahead || buffer.size() < bytes) resize_for_overwrite(buffer, bytes);
+  const auto read = file_.file->read_cached(place.offset, {buffer.data(), bytes});
+  const bool has_all = read && *read == bytes;
+  if (reads_ahead) {
+    window_at_ = place.offset;
+    is_window_from_page_cache_ = true;
+    if (!has_all) window_.clear();
+  }
+  TRY_STATUS(read);
+  bytes_in_a_row_ = has_all ? bytes_in_a_row_ + bytes : 0;
+  last_read_end_ = place.offset + bytes;
+  return has_all ? BytesView(buffer).substr(0, place.bytes) : BytesView{};
 }
 
 bool SstableSource::blocked_on(BlockKind kind, const BlockPlace& place, size_t unpacked_bytes) {
@@ -175,6 +198,7 @@ void SstableSource::plan_window(const BlockPlace& place) {
   const uint64_t start = backwards_ ? block_end - std::min(block_end, most) : place.offset;
   const uint64_t end = backwards_ ? block_end : std::min(file_.blocks_end(), start + most);
   window_at_ = start;
+  is_window_from_page_cache_ = false;
   if (end - start > window_.capacity()) Bytes().swap(window_);  // growing would double it
   window_.resize(static_cast<size_t>(end - start));
 }

@@ -62,6 +62,7 @@ class SstableSource final : public BlockSource {
   void drop_large_window(const BlockPlace& place);
   BlockCache::Handle memory_for(size_t bytes) const;
   Result<bool> get_background(BlockKind kind, const BlockPlace& place, BlockCache::Handle& block);
+  Result<BytesView> read_cached(const BlockPlace& place);  // empty: the page cache lacks it
   void plan_window(const BlockPlace& place);
   Status accept_window(const BlockPlace& place, const Result<size_t>& read);
 
@@ -79,6 +80,9 @@ class SstableSource final : public BlockSource {
   uint64_t window_at_ = 0;
   size_t ahead_bytes_ = 0;
   bool backwards_ = false;
+  bool is_window_from_page_cache_ = false;
+  uint64_t last_read_end_ = 0;  // of the last bytes that came from the page cache
+  size_t bytes_in_a_row_ = 0;   // that did so, up to there
   uint64_t bytes_got_ = 0;
 };
 

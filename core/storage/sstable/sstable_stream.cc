@@ -14,6 +14,7 @@
 //   filter, filter_block  one partition wanted: does the Bloom filter rule it out?
 //   jump                  rows from the middle of a partition wanted: begin in their block, if that tells enough
 //   partition, jump       yield the partition with its deletion
+//   listed                after pass_rows(): moves the cursor behind those rows, and goes on with `partition`
 //   next_slice            skips slices that the statistics rule out, and yields the marker of defer_rows()
 //   leave                 yields the next partition itself if its head is cached (partition_heads.h)
 //   open, close_slice     yield markers for a range deletion that is open at the slice's edge
@@ -26,6 +27,7 @@
 #include "core/base/checksum.h"
 #include "core/base/must.h"
 #include "core/data/keys.h"
+#include "core/storage/sstable/block_rows.h"
 #include "core/storage/sstable/bloom.h"
 #include "core/storage/sstable/partition_heads.h"
 
@@ -65,7 +67,7 @@ Result<FilterAnswer> answer_of(IndexCursor& at, SstableFile& file, const ReadRan
   return told(bloom_may_contain(filter, file.filter_probes, hash64(range.first_prefix)), file, range);
 }
 
-class SstableStream final : public FragmentStream {
+class SstableStream final : public ShortcutStream {
  public:
   SstableStream(std::shared_ptr<const void> owner, SstableFile& file, const SstableStatistics& statistics,
                 const ReadRange& range, size_t ahead_bytes, FilterAnswer known)
@@ -121,6 +123,32 @@ class SstableStream final : public FragmentStream {
     return true;
   }
 
+  Result<RowList> list_rows(PartitionRows kind) override {
+    if (phase_ == Phase::listed) {
+      if (!list_->rows.rest().empty()) return within_range(list_->rows.rest(), range_);
+      TRY_STATUS(leave_list());
+    }
+    if (phase_ == Phase::partition) {
+      TRY(const Step step, cursor_.settle());
+      if (step != Step::fragment) return RowList{};
+    } else if (phase_ != Phase::static_row || step_due_ || is_away_ || heads_ || !cursor_.settled() ||
+               slices_ != &range_.slices || !scans_whole_partitions(range_)) {
+      return RowList{};
+    }
+    if (cursor_.in_columns()) return RowList{};
+    if (!list_) list_ = std::make_unique<List>();
+    const std::pair block(cursor_.block_entry().place.offset, cursor_.block().data());
+    if (std::exchange(list_->block, block) != block || !list_->rows.move_to(cursor_.value()))
+      list_->rows.list(cursor_.key(), cursor_.value(), cursor_.block(),
+                       statistics_.markers == 0 ? kind : PartitionRows::many);
+    return within_range(list_->rows.rest(), range_);
+  }
+
+  void pass_rows(size_t count) override {
+    list_->rows.pass(count);
+    phase_ = Phase::listed;
+  }
+
   void defer_rows() { defers_rows_ = true; }
 
  private:
@@ -131,6 +159,7 @@ class SstableStream final : public FragmentStream {
     filter_block,
     enter,
     jump,
+    listed,
     partition,
     static_row,
     next_slice,
@@ -142,6 +171,11 @@ class SstableStream final : public FragmentStream {
     done
   };
   enum class Turn : uint8_t { go_on, yield, blocked };
+
+  struct List {
+    BlockRows rows;
+    std::pair<uint64_t, const char*> block;  // which they lie in: in the file, and in memory
+  };
 
   Result<Turn> take_turn(Fragment& out) {
     switch (phase_) {
@@ -155,6 +189,8 @@ class SstableStream final : public FragmentStream {
         return enter(out);
       case Phase::jump:
         return jump(out);
+      case Phase::listed:
+        return leave_list();
       case Phase::partition:
         return begin_partition(out);
       case Phase::static_row:
@@ -260,6 +296,17 @@ class SstableStream final : public FragmentStream {
     sought_ = true;
     phase_ = Phase::next_slice;
     return Turn::yield;
+  }
+
+  Result<Turn> leave_list() {
+    source_.moved_on();
+    if (list_->rows.has_passed_block()) {
+      TRY_STATUS(cursor_.leave_block());
+    } else {
+      cursor_.target().assign(list_->rows.last_passed_prefix(), kPastPartition);
+      TRY_STATUS(cursor_.seek(false));
+    }
+    return to(Phase::partition);
   }
 
   Result<Turn> begin_partition(Fragment& out) {
@@ -505,6 +552,7 @@ class SstableStream final : public FragmentStream {
   Bytes edge_;
   PartitionHead head_;
   std::unique_ptr<PartitionHeads> heads_;
+  std::unique_ptr<List> list_;
   Bytes previous_;  // the partition under which head_ is to be cached; empty: none
 };
 

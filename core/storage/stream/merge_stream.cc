@@ -8,7 +8,9 @@
 #include "core/base/planted.h"
 #include "core/data/reconcile.h"
 #include "core/env/executor.h"
+#include "core/storage/stream/row_list_merge.h"
 #include "core/storage/stream/row_run.h"
+#include "core/storage/stream/shortcut_stream.h"
 
 namespace ringlet {
 namespace {
@@ -39,6 +41,7 @@ struct Source {
   Deletion open;  // after the last marker passed, in the direction of reading
   State state = State::wanting;
   bool blocked = false;
+  bool is_passed = false;    // by pass_rows(): `head` is out of date
   bool is_aside = false;     // `head` is a large row without its cells
   bool is_recalled = false;  // the next fragment is that row, and goes into the row that is being joined
 };
@@ -46,7 +49,7 @@ struct Source {
 // Two steps: which sources hold the next partition (prefixes are compared once a partition), then the union of their
 // fragments by position. Sources are few (memtables and sorted runs) and most partitions are in few of them: both steps
 // scan, which needs no order kept between steps.
-class MergeStream final : public FragmentStream {
+class MergeStream final : public ShortcutStream {
  public:
   MergeStream(std::vector<std::unique_ptr<FragmentStream>> streams, bool reversed) : reversed_(reversed) {
     sources_.reserve(streams.size());
@@ -116,6 +119,48 @@ class MergeStream final : public FragmentStream {
     return at_least_.front()->stream->take_run(narrowed, run);
   }
 
+  // Every source stands at the beginning of a partition. One that lists nothing ends the list at its token, if that is known.
+  Result<RowList> list_rows(PartitionRows kind) override {
+    if (!listing_) {
+      listing_ = std::make_unique<Listing>();
+      for (const Source& source : sources_)
+        listing_->streams.push_back(source.stream ? ShortcutStream::of(*source.stream) : nullptr);
+    }
+    listing_->lists.clear();
+    listing_->listed.clear();
+    uint64_t end = UINT64_MAX;
+    for (size_t i = 0; i < sources_.size(); ++i) {
+      const Source& source = sources_[i];
+      if (source.state == Source::State::ended) continue;
+      RowList rows;
+      if (listing_->streams[i] != nullptr && listing_->lists.size() < RowListMerge::kListsMax &&
+          (source.is_passed || source.head.deletion.none())) {
+        TRY(rows, listing_->streams[i]->list_rows(kind));
+      }
+      if (!rows.empty()) {
+        listing_->lists.push_back(rows);
+        listing_->listed.push_back(i);
+      } else if (source.is_passed || source.head.prefix.size() < sizeof end) {
+        return RowList{};
+      } else {
+        end = std::min(end, load_big<uint64_t>(source.head.prefix.data()));
+      }
+    }
+    return listing_->merge.merge(listing_->lists, end);
+  }
+
+  void pass_rows(size_t count) override {
+    const std::span<const size_t> shares = listing_->merge.shares(count);
+    for (size_t list = 0; list < shares.size(); ++list) {
+      if (shares[list] == 0) continue;
+      const size_t i = listing_->listed[list];
+      listing_->streams[i]->pass_rows(shares[list]);
+      sources_[i].is_passed = true;
+      use(sources_[i]);
+    }
+    inside_.clear();
+  }
+
  private:
   // Fills the heads that were used. False: some source is blocked.
   Result<bool> advance_sources() {
@@ -135,6 +180,7 @@ class MergeStream final : public FragmentStream {
   }
 
   Status advance(Source& source) {
+    source.is_passed = false;
     TRY(const Step step, source.stream->next(source.head));
     if (step == Step::fragment && (source.head.pins_large_row || source.is_recalled)) [[unlikely]]
       return take_large(source);
@@ -322,8 +368,16 @@ class MergeStream final : public FragmentStream {
     Bytes prefix, position;
   };
 
+  struct Listing {
+    std::vector<ShortcutStream*> streams;  // of sources_; null: it lists nothing
+    std::vector<RowList> lists;
+    std::vector<size_t> listed;  // the source of each list
+    RowListMerge merge;
+  };
+
   const bool reversed_;
   std::vector<Source> sources_;
+  std::unique_ptr<Listing> listing_;
   std::vector<Source*> inside_;    // sources with more of the current partition
   std::vector<Source*> at_least_;  // sources whose heads come next
   std::vector<BytesView> rows_;

@@ -2,6 +2,10 @@
 
 #include <doctest/doctest.h>
 
+#include <cstdint>
+#include <map>
+#include <random>
+
 namespace ringlet::cli {
 namespace {
 
@@ -17,6 +21,20 @@ TEST_SUITE("rows_under_way") {
     CHECK(rows.must_wait({1, 11}));
     rows.remove({1, 10});
     CHECK_FALSE(rows.must_wait({1, 11}));
+  }
+
+  TEST_CASE("many places whose hashes collide are told apart while they come and go") {
+    std::mt19937_64 rng(1);
+    RowsUnderWay rows;
+    std::map<uint64_t, int> model;
+    for (int step = 0; step < 5000; ++step) {
+      const uint64_t place = (rng() % 20 << 32) + (rng() % 8) - 4;
+      CHECK_EQ(rows.must_wait({place, 2}), model[place] != 0);
+      const bool adds = model[place] == 0 || rng() % 3 == 0;
+      if (adds) rows.add({place, 1});
+      if (!adds) rows.remove({place, 1});
+      model[place] += adds ? 1 : -1;
+    }
   }
 
   TEST_CASE("values are told apart by what they are and by where they stand; null is not empty") {
