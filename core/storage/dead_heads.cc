@@ -129,7 +129,7 @@ bool DeadHeadStream::learn(const Fragment& fragment) {
     dead_.newest = std::max(dead_.newest, partition_.at);
     return true;
   }
-  if (fragment.is_offer || fragment.position.empty() || fragment.position.size() > kDeadHeadKeyBytesMax) return false;
+  if (fragment.is_offer || fragment.position.size() > kDeadHeadKeyBytesMax) return false;
   if (fragment.kind == Fragment::Kind::marker) {
     const BytesView inside = fragment.position.substr(0, fragment.position.size() - 1);
     if (!open_.none() && inside > opened_at_)
@@ -149,7 +149,7 @@ bool DeadHeadStream::learn(const Fragment& fragment) {
   }
   RowReader reader(fragment.row);
   if (CellView cell; reader.deletion().none() || !reader.liveness().none() || reader.next(cell)) return false;
-  if (!reader.complex_deletions().empty()) return false;
+  if (!reader.complex_deletions().empty() || fragment.position.empty()) return false;
   dead_.newest = std::max(dead_.newest, reader.deletion().at);
   extend(fragment.position, tombstones_++);
   return true;

@@ -68,8 +68,20 @@ Memtable::Memtable(TableRef table, Tokens tokens)
 Memtable::~Memtable() = default;
 
 void Memtable::expect(Token token, bool near) const {
-  if (!near) return index_.prefetch_slot(token);
-  prefetch_partition(index_.prefetch_node(token));
+  const uint64_t head = static_cast<uint64_t>(token.raw) ^ (uint64_t{1} << 63);
+  if (!near) {
+    index_.prefetch_slot(token);
+    return directory_.prefetch_slot(head);
+  }
+  const Partitions::Node* const node = index_.prefetch_node(token);
+  if (node != nullptr || empty()) return prefetch_partition(node);
+  // A new partition is linked between its neighbours.
+  const uint64_t spacing = UINT64_MAX / partitions_.size();
+  for (const uint64_t beside : {head - spacing, head, head + spacing, head + (2 * spacing)})
+    if (const Partitions::Node* const neighbour = directory_.below(beside)) {
+      __builtin_prefetch(neighbour);
+      __builtin_prefetch(neighbour->next);
+    }
 }
 
 Memtable::Version* Memtable::make_version(BytesView row, Sequence at, Version* older) {

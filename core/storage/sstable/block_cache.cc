@@ -206,6 +206,7 @@ struct BlockCache::State {
   Scratch scratch;
   // The block evicted last: the next one of about its size takes its memory, without a call of malloc.
   Block* spare = nullptr;
+  uintptr_t expected = 0;  // the address of the block that entered its queue after the one that was found last
 
   size_t bytes() const { return granted + small.bytes + main.bytes + pinned.bytes + places.bytes() + ghosts.bytes(); }
   size_t blocks() const { return small.blocks + main.blocks + pinned.blocks; }
@@ -290,6 +291,17 @@ struct BlockCache::State {
     __builtin_prefetch(block->newer);
   }
 
+  // A scan finds blocks in the order in which an earlier one brought them. Once a find has followed that order, the next block is fetched
+  // from memory while the reader works on this one.
+  void expect_after(const Block* found) {
+    constexpr size_t kExpectedBytesMost = 8u << 10;
+    const bool is_in_order = reinterpret_cast<uintptr_t>(found) == expected;
+    expected = reinterpret_cast<uintptr_t>(found->newer);
+    if (!is_in_order || expected == 0) return;
+    for (size_t at = 0; at < std::min(found->room, kExpectedBytesMost); at += kLineBytes)
+      __builtin_prefetch(reinterpret_cast<const void*>(expected + at), 0, 2);
+  }
+
   void fit() {
     while (small.blocks + main.blocks > 0 && bytes() > capacity) evict_once();
   }
@@ -352,6 +364,7 @@ BlockCache::Handle BlockCache::find(const CacheKey& key) {
     return {};
   }
   ++state_->hits;
+  state_->expect_after(block);
   if (block->uses < kUsesMax) ++block->uses;
   return Handle(block);
 }

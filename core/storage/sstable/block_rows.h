@@ -2,8 +2,8 @@
 // a key that is stored whole. It is defined beside BlockCursor in sstable_block.cc.
 #pragma once
 
+#include <array>
 #include <cstddef>
-#include <vector>
 
 #include "core/base/bytes.h"
 #include "core/storage/stream/shortcut_stream.h"
@@ -19,15 +19,15 @@ class BlockRows {
   bool move_to(BytesView value);
   void pass(size_t count) { passed_ += count; }
 
-  RowList rest() const { return RowList(rows_).subspan(passed_); }
+  RowList rest() const { return RowList(rows_).subspan(passed_, size_ - passed_); }
   BytesView last_passed_prefix() const { return rows_[passed_ - 1].prefix; }
-  bool has_passed_block() const { return ends_with_block_ && passed_ == rows_.size(); }
+  bool has_passed_block() const { return ends_with_block_ && passed_ == size_; }
 
  private:
   BytesView keep_key(BytesView start, BytesView end);  // empty: there is no room
 
-  std::vector<ListedRow> rows_;
-  size_t passed_ = 0;
+  std::array<ListedRow, 128> rows_;
+  size_t size_ = 0, passed_ = 0;
   Bytes keys_;  // never beyond its first capacity, so views stay valid
   bool ends_with_block_ = false;
 };

@@ -321,31 +321,30 @@ BytesView BlockRows::keep_key(BytesView start, BytesView end) {
 }
 
 void BlockRows::list(BytesView key, BytesView value, BytesView block, PartitionRows kind) {
-  constexpr size_t kRowsMax = 128, kKeyBytesMax = 4096, kPrefetchedBytesMax = 8192, kLineBytes = 64;
+  constexpr size_t kKeyBytesMax = 4096, kPrefetchedBytesMax = 8192, kLineBytes = 64;
   constexpr size_t kTagAndKindBytes = 2, kKeyBytesLeast = sizeof(uint64_t) + kEscapedEnd.size() + kTagAndKindBytes;
   const char* at = value.data() + value.size();
   const char* const end = block.data() + block.size();
   // Each entry says where the next one is, so the processor cannot fetch them ahead by itself.
   for (size_t i = 0; i < std::min(static_cast<size_t>(end - at), kPrefetchedBytesMax); i += kLineBytes)
     __builtin_prefetch(at + i);
-  rows_.clear();
   keys_.clear();
   keys_.reserve(kKeyBytesMax);
-  passed_ = 0;
+  size_ = passed_ = 0;
   ends_with_block_ = false;
   size_t whole = 0;  // rows of partitions that have ended
   BytesView prefix;
   for (key = keep_key(key, {}); key.size() >= kKeyBytesLeast;) {
-    const bool begins = kind == PartitionRows::one || rows_.empty() || !key.starts_with(prefix);
+    const bool begins = kind == PartitionRows::one || size_ == 0 || !key.starts_with(prefix);
     if (begins) {
-      whole = rows_.size();
+      whole = size_;
       prefix = key.substr(0, kind == PartitionRows::one ? key.size() - kTagAndKindBytes : partition_prefix_bytes(key));
     }
-    if (rows_.size() == kRowsMax || prefix.empty() || key.size() < prefix.size() + kTagAndKindBytes) break;
+    if (size_ == rows_.size() || prefix.empty() || key.size() < prefix.size() + kTagAndKindBytes) break;
     const bool is_row = static_cast<KeyTag>(key[prefix.size()]) == KeyTag::rows && key.back() == '\x01';
     if (!is_row || value.empty() || value.size() >= kLargeBlockBytes) break;
     const BytesView position(key.data() + prefix.size() + 1, key.size() - prefix.size() - kTagAndKindBytes);
-    rows_.emplace_back(load_big<uint64_t>(key.data()), prefix, position, value, begins);
+    rows_[size_++] = {load_big<uint64_t>(key.data()), prefix, position, value, begins};
     ends_with_block_ = at == end && kind == PartitionRows::one;
     if (ends_with_block_) return;
     BlockEntry entry{};
@@ -354,12 +353,12 @@ void BlockRows::list(BytesView key, BytesView value, BytesView block, PartitionR
     value = entry.value;
     at = entry.next;
   }
-  rows_.resize(whole);
+  size_ = whole;
 }
 
 bool BlockRows::move_to(BytesView value) {
-  while (passed_ < rows_.size() && rows_[passed_].row.data() < value.data()) ++passed_;
-  return passed_ < rows_.size() && rows_[passed_].row.data() == value.data();
+  while (passed_ < size_ && rows_[passed_].row.data() < value.data()) ++passed_;
+  return passed_ < size_ && rows_[passed_].row.data() == value.data();
 }
 
 }  // namespace ringlet

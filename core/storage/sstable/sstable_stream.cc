@@ -14,7 +14,6 @@
 //   filter, filter_block  one partition wanted: does the Bloom filter rule it out?
 //   jump                  rows from the middle of a partition wanted: begin in their block, if that tells enough
 //   partition, jump       yield the partition with its deletion
-//   listed                after pass_rows(): moves the cursor behind those rows, and goes on with `partition`
 //   next_slice            skips slices that the statistics rule out, and yields the marker of defer_rows()
 //   leave                 yields the next partition itself if its head is cached (partition_heads.h)
 //   open, close_slice     yield markers for a range deletion that is open at the slice's edge
@@ -159,7 +158,7 @@ class SstableStream final : public ShortcutStream {
     filter_block,
     enter,
     jump,
-    listed,
+    listed,  // after pass_rows(): the cursor has yet to move behind those rows
     partition,
     static_row,
     next_slice,

@@ -129,23 +129,12 @@ class MergeStream final : public ShortcutStream {
     listing_->lists.clear();
     listing_->listed.clear();
     uint64_t end = UINT64_MAX;
-    for (size_t i = 0; i < sources_.size(); ++i) {
-      const Source& source = sources_[i];
-      if (source.state == Source::State::ended) continue;
-      RowList rows;
-      if (listing_->streams[i] != nullptr && listing_->lists.size() < RowListMerge::kListsMax &&
-          (source.is_passed || source.head.deletion.none())) {
-        TRY(rows, listing_->streams[i]->list_rows(kind));
+    // The sources that were read last come first: their lists often end before the others begin.
+    for (const Source::State state : {Source::State::wanting, Source::State::ready})
+      for (size_t i = 0; i < sources_.size(); ++i) {
+        if (sources_[i].state != state) continue;
+        TRY(end, add_list(i, kind, end));
       }
-      if (!rows.empty()) {
-        listing_->lists.push_back(rows);
-        listing_->listed.push_back(i);
-      } else if (source.is_passed || source.head.prefix.size() < sizeof end) {
-        return RowList{};
-      } else {
-        end = std::min(end, load_big<uint64_t>(source.head.prefix.data()));
-      }
-    }
     return listing_->merge.merge(listing_->lists, end);
   }
 
@@ -162,6 +151,22 @@ class MergeStream final : public ShortcutStream {
   }
 
  private:
+  // Returns the token at which the merged list must end, which is at most `end`.
+  Result<uint64_t> add_list(size_t i, PartitionRows kind, uint64_t end) {
+    const Source& source = sources_[i];
+    const bool has_token = !source.is_passed && source.head.prefix.size() >= sizeof end;
+    const uint64_t first = has_token ? load_big<uint64_t>(source.head.prefix.data()) : 0;
+    if (first >= end) return end;
+    if (listing_->streams[i] == nullptr || listing_->lists.size() == RowListMerge::kListsMax ||
+        !(source.is_passed || source.head.deletion.none()))
+      return first;
+    TRY(const RowList rows, listing_->streams[i]->list_rows(kind));
+    if (rows.empty()) return first;
+    listing_->lists.push_back(rows);
+    listing_->listed.push_back(i);
+    return std::min(end - 1, rows.back().token) + 1;
+  }
+
   // Fills the heads that were used. False: some source is blocked.
   Result<bool> advance_sources() {
     if (!wanting_) return true;
