@@ -136,7 +136,8 @@ ringlet_executable(portable_tests SOURCES tests/doctest_main.cc tests/unit/base/
                                           tests/unit/storage/log/*log*.cc tests/unit/storage/sstable/sstable_test.cc tests/unit/storage/sstable/sstable_block_test.cc
                                           tests/unit/storage/columns/*.cc tests/unit/storage/log/reading_codec_test.cc tests/unit/storage/sstable/sstable_zstd_test.cc
                                           tests/unit/storage/sstable/bloom_test.cc tests/unit/storage/memory_disk.cc tests/unit/storage/fragment_kit.cc
-                   WITHOUT ${needs_simulator} LINKS core/compression core/storage core/os net/client/io net/transport)
+                                          tests/unit/cql/expr/similarity_bound_test.cc
+                   WITHOUT ${needs_simulator} LINKS core/compression core/cql core/storage core/os net/client/io net/transport)
 # The combined simulation reads its nodes' settings as `ringlet serve` does.
 ringlet_executable(sim_tests SOURCES tests/sim/*_test.cc tests/doctest_main.cc cli/serve/serve_config.cc cli/serve/serve_settings.cc
                                      cli/serve/member_settings.cc cli/commands/password_file.cc cli/sizes.cc
