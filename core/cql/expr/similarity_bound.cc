@@ -84,8 +84,8 @@ SimilarityBound::SimilarityBound(Measure measure, BytesView to, [[maybe_unused]]
   if (instructions == Instructions::best && __builtin_cpu_supports("avx2") != 0)
     add_ = measure == Measure::euclidean ? add_with_avx2<true> : add_with_avx2<false>;
 #endif
-  for (size_t i = 0; i < to.size() / sizeof(float); ++i) {
-    const auto element = static_cast<double>(to_.emplace_back(float_at(to.data(), i)));
+  for (ByteReader in(to); in.left() >= sizeof(float);) {
+    const auto element = static_cast<double>(to_.emplace_back(std::bit_cast<float>(in.big<uint32_t>())));
     length_ += element * element;
   }
   length_ = std::sqrt(length_);
@@ -96,6 +96,7 @@ double SimilarityBound::of(BytesView vector) const {
   constexpr size_t kElementsMax = 1u << 18;  // the margin is then still small
   constexpr double kLengthLeast = 1e-10;     // for cosines: underflow then changes far less than the margin
   if (vector.size() != to_.size() * sizeof(float) || to_.size() > kElementsMax) return kUnknown;
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): the count is that of its floats
   const Sums sums = add_(vector.data(), to_.data(), to_.size());
   if (!std::isfinite(sums.products) || !std::isfinite(sums.squares)) return kUnknown;
   const auto products = static_cast<double>(sums.products);
