@@ -220,17 +220,21 @@ def queue(nodes: Nodes, database: sqlite3.Connection) -> None:
             node.maintain("flush", "queue")
 
     def cycles(node: Node, first: int) -> float:
-        began = node.cpu_seconds()
+        """Only the reads count, because the syncs of the writes vary by more than they take."""
+        spent = 0.0
         for c in range(first, first + CYCLES // 9):
             node.cells(f"INSERT INTO ks.cycles (k, c) VALUES (1, {c})")
-            if integers(node.cells("SELECT c FROM ks.cycles WHERE k = 1 LIMIT 1")) != [c]:
+            began = node.cpu_seconds()
+            head = integers(node.cells("SELECT c FROM ks.cycles WHERE k = 1 LIMIT 1"))
+            spent += node.cpu_seconds() - began
+            if head != [c]:
                 raise SystemExit(f"{node.binary} gives a wrong head of a queue")
             node.cells(f"DELETE FROM ks.cycles WHERE k = 1 AND c <= {c}")
-        return (node.cpu_seconds() - began) * 1e6 / (CYCLES // 9)
+        return spent * 1e6 / (CYCLES // 9)
     for name, node in nodes.items():
         node.cells("CREATE TABLE ks.cycles (k int, c int, PRIMARY KEY (k, c))")
         spent = [cycles(node, first) for first in range(0, CYCLES, CYCLES // 9)]
-        print(f"a cycle that deletes up to the head, {name}: {spent[0]:.0f} microseconds at first, {spent[-1]:.0f} after {CYCLES:,} steps")
+        print(f"the read in a cycle that deletes up to the head, {name}: {spent[0]:.0f} microseconds at first, {spent[-1]:.0f} after {CYCLES:,} steps")
 
 
 @contextlib.contextmanager
