@@ -17,13 +17,13 @@
 #include "core/features/overview/tiles.h"
 #include "core/features/rollup/rollup_definition.h"
 #include "core/query/authorization.h"
+#include "core/query/limited_access.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
 #include "net/admin/readings/chart_read.h"
 #include "net/admin/readings/table_reader.h"
 #include "net/http/limits.h"
 #include "net/transport/peer_host.h"
-#include "core/query/limited_access.h"
 
 namespace ringlet::http {
 namespace {
@@ -235,7 +235,9 @@ Task<Result<std::string>> answer_chart(const ReadingsCall& call) {
 
 Result<TableRef> table_in_body(const Schema& schema, const JsonBody& body, const Identity& who) {
   const std::string keyspace = string_of(body, "keyspace"), name = string_of(body, "table");
-  TRY_STATUS(limit_of(schema, who.role).is_set() ? authorize_limited_read(schema, who, keyspace, name) : need(schema, who, Permission::select, table_resource(keyspace, name)));
+  TRY_STATUS(limit_of(schema, who.role).is_set()
+                 ? authorize_limited_read(schema, who, keyspace, name)
+                 : need(schema, who, Permission::select, table_resource(keyspace, name)));
   const TableRef table = schema.table(keyspace, name);
   if (!table) return fail(Errc::not_found, "the table " + printable(keyspace + '.' + name) + " does not exist");
   if (!series::describe(*table).has_readings())
