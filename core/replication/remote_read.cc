@@ -165,7 +165,7 @@ class RemoteStream final : public ShortcutStream {
       }
       if (lists_wanted_ && shortcuts_ != nullptr && fragment.kind == Fragment::Kind::partition &&
           fragment.deletion.none()) {
-        CO_TRY(const bool has_added, add_lists(*lists_wanted_, rows));
+        CO_TRY(const bool has_added, co_await add_lists(*lists_wanted_, rows));
         if (has_added) continue;
       }
       page_.add(fragment);
@@ -180,10 +180,10 @@ class RemoteStream final : public ShortcutStream {
 
   bool has_room(uint32_t rows) const { return page_.bytes() + runs_.bytes() < kPageBytes && rows < rows_wanted_; }
 
-  Result<bool> add_lists(PartitionRows kind, uint32_t& rows) {
+  Task<Result<bool>> add_lists(PartitionRows kind, uint32_t& rows) {
     const uint32_t before = rows;
     while (has_room(rows)) {
-      TRY(const RowList list, shortcuts_->list_rows(kind));
+      CO_TRY(const RowList list, shortcuts_->list_rows(kind));
       if (list.empty()) break;
       for (const ListedRow& each : list) {
         if (each.begins_partition) page_.add({.kind = Fragment::Kind::partition, .prefix = each.prefix});
@@ -191,8 +191,9 @@ class RemoteStream final : public ShortcutStream {
       }
       rows += static_cast<uint32_t>(list.size());
       shortcuts_->pass_rows(list.size());
+      co_await Executor::current()->yield_if_due();
     }
-    return rows != before;
+    co_return rows != before;
   }
 
   Shards& shards_;
