@@ -41,9 +41,10 @@ Result<const PreparedTexts::Text*> PreparedTexts::keep(const PreparedStatement& 
   if (const Text* known = find(statement.id)) {
     // Clients have prepared this statement with different columns: an empty id makes every answer carry its own.
     if (known->first_result_id != statement.first_result_id) texts_.at(statement.id).first_result_id.clear();
+    texts_.at(statement.id).prepared_at = statement.planned_at;
     return known;
   }
-  Text text{statement.keyspace, statement.text, statement.first_result_id, role};
+  Text text{statement.keyspace, statement.text, statement.first_result_id, role, statement.planned_at};
   const size_t bytes = bytes_of(text);
   if (bytes > bytes_max_)
     return fail(Errc::invalid, "Prepared statement of size " + std::to_string(statement.text.size()) +

@@ -76,8 +76,9 @@ class PreparedTexts {
  public:
   struct Text {
     std::string keyspace, text;
-    Bytes first_result_id;  // see PreparedStatement
-    RoleId of{};            // who prepared it first
+    Bytes first_result_id;        // see PreparedStatement
+    RoleId of{};                  // who prepared it first
+    SchemaVersion prepared_at{};  // the last time
     std::list<Bytes>::iterator age{};
   };
   explicit PreparedTexts(size_t bytes_max) : bytes_max_(bytes_max) {}

@@ -215,13 +215,15 @@ std::unexpected<Error> unprepared(BytesView id) {
 Task<Result<PreparedRef>> Processor::recall(BytesView id) {
   PreparedRef known = plans_.find(id);
   if (known && known->planned_at == schema()->version) co_return known;
-  if (known && tables_changed(*known, *schema())) co_return unprepared(id);
+  const bool is_outdated = known && tables_changed(*known, *schema());
   PreparedTexts::Text text;
-  if (known) {
+  if (known && !is_outdated) {
     text = {known->keyspace, known->text, known->first_result_id};
   } else {
     CO_TRY(text, co_await recall_text(Bytes(id)));
   }
+  // A client that has prepared the statement again may have done so on another shard.
+  if (is_outdated && text.prepared_at != schema()->version) co_return unprepared(id);
   CO_TRY(const auto planned, plan(text.text, text.keyspace));
   planned->first_result_id = text.first_result_id;
   plans_.put(planned);

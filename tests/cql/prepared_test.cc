@@ -127,6 +127,18 @@ TEST_SUITE("prepared") {
     });
   }
 
+  TEST_CASE("a statement that was prepared again after its table changed runs on every shard") {
+    with_node({.shards = 2, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
+      const std::string text = "INSERT INTO test.t (k, c) VALUES (1, 1)";
+      const Bytes id = (co_await prepare(scene, text)).value().id;
+      REQUIRE((co_await execute(scene, id, ShardId{1})).has_value());
+      (void)co_await scene.rows("ALTER TABLE t ADD more int");
+      CHECK_EQ((co_await execute(scene, id, ShardId{1})).error().code, Errc::unprepared);
+      REQUIRE((co_await prepare(scene, text)).has_value());
+      CHECK((co_await execute(scene, id, ShardId{1})).has_value());
+    });
+  }
+
   TEST_CASE(
       "who prepared before the table changed hears of the new columns from shards that did not know the statement") {
     with_node({.shards = 2, .setup = kTable}, [](NodeScene& scene) -> Task<void> {
