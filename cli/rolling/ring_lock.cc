@@ -37,17 +37,22 @@ RingLock::~RingLock() {
 }
 
 Status RingLock::acquire() {
-  MUST(!renewer_.joinable());
   for (int waited_s = 0;; ++waited_s) {
-    const Status held = try_to_hold();
-    if (held) break;
-    release();
-    if (waited_s == kLockWaitSeconds) return held;
+    const Status held = try_acquire();
+    if (held || waited_s == kLockWaitSeconds) return held;
     if (waited_s == 0) std::fputs("waiting for a job, or for the lock of another rolling restart or update\n", stderr);
     sleep(1);
   }
-  renewer_ = std::thread([this] { keep_renewing(); });
-  return {};
+}
+
+Status RingLock::try_acquire() {
+  MUST(!renewer_.joinable());
+  const Status held = try_to_hold();
+  if (held)
+    renewer_ = std::thread([this] { keep_renewing(); });
+  else
+    release();
+  return held;
 }
 
 Status RingLock::try_to_hold() const {

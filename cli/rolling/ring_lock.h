@@ -23,6 +23,7 @@ class RingLock {
 
   // Waits as long as the lock of a killed command lasts. Errc::busy if another command or a job still excludes it then.
   Status acquire();
+  Status try_acquire();  // without waiting
 
  private:
   Status try_to_hold() const;

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <random>
 #include <string>
@@ -14,7 +15,9 @@
 #include <vector>
 
 #include "cli/command.h"
+#include "cli/rolling/interrupt_note.h"
 #include "cli/rolling/ring_client.h"
+#include "cli/rolling/ring_lock.h"
 #include "cli/rolling/rolling.h"
 #include "core/base/json.h"
 
@@ -67,39 +70,52 @@ Result<std::vector<RollingStep>> plan_maintenance(const RingClient& client, cons
     std::exit(fail_with({Errc::protocol, "a node sent a response that this version does not understand"}));
   };
   TRY(auto steps, select_steps(client, survey, names));
+  std::string older;
   for (RollingStep& step : steps) {
     const RingNode& node = client.ring()->node(step.node);
     if (node.tokens.empty() || !survey.nodes[step.node.raw].up) {
       step.state = node.tokens.empty() ? State::skipped : State::failed;
     } else if (const auto asked = ask_maintenance(client, step.node, "GET", "", ""); !asked) {
       if (asked.error().code != Errc::not_found) return fail(asked.error());
-      return fail(Errc::invalid, "node " + node.address +
-                                     " runs a release without --ring: upgrade it, or run the command there and name "
-                                     "the other nodes with --nodes");
+      older += (older.empty() ? "" : ", ") + node.address;
     }
   }
-  return steps;
+  if (older.empty()) return steps;
+  return fail(Errc::invalid, "a release without --ring runs on " + older +
+                                 ": upgrade it, or run the command there and name the other nodes with --nodes");
 }
 
+// Empty if no node is busy with maintenance.
+std::string busy_node(const RingClient& client, const RingSurvey& survey) {
+  for (size_t i = 0; i < survey.nodes.size(); ++i) {
+    const NodeIndex node{static_cast<uint16_t>(i)};
+    if (!survey.nodes[i].up) continue;
+    if (const auto state = ask_maintenance(client, node, "GET", "", ""); state && state->at("running").is_object())
+      return "node " + client.ring()->node(node).address + " is busy with " + progress_of(state->at("running"));
+  }
+  return {};
+}
+
+// Returns the ring's lock, under which the ring was found idle. The caller holds it until its work has begun, so two commands cannot both
+// find the ring idle. It is not held for longer, because it also excludes backups.
 // The limit only keeps a script from waiting for ever behind work that is stuck.
-Status wait_for_turn(const RingClient& client, const RingSurvey& survey) {
+Result<std::unique_ptr<RingLock>> wait_for_turn(const RingClient& client, const RingSurvey& survey) {
   const auto end = std::chrono::steady_clock::now() + std::chrono::hours(24);
   for (PollPace pace;;) {
-    std::string obstacle;
-    for (size_t i = 0; i < survey.nodes.size() && obstacle.empty(); ++i) {
-      const NodeIndex node{static_cast<uint16_t>(i)};
-      if (!survey.nodes[i].up) continue;
-      if (const auto state = ask_maintenance(client, node, "GET", "", ""); state && state->at("running").is_object())
-        obstacle = "node " + client.ring()->node(node).address + " is busy with " + progress_of(state->at("running"));
+    std::string obstacle = busy_node(client, survey);
+    if (obstacle.empty()) {
+      auto lock = std::make_unique<RingLock>(client);
+      const Status held = lock->try_acquire();
+      obstacle = held ? busy_node(client, survey) : held.error().detail;
+      if (obstacle.empty()) return lock;
     }
-    if (obstacle.empty()) return {};
     if (std::chrono::steady_clock::now() > end) return fail(Errc::timeout, "after a day, " + obstacle);
     pace.wait("waiting: " + obstacle);
   }
 }
 
 // Returns the tables that were done.
-Result<Json> maintain_node(const RingClient& client, NodeIndex node, Json request) {
+Result<Json> maintain_node(const RingClient& client, NodeIndex node, Json request, std::unique_ptr<RingLock> turn) {
   constexpr std::chrono::seconds kSilenceMax{60};
   std::random_device random;
   std::string id;
@@ -108,11 +124,17 @@ Result<Json> maintain_node(const RingClient& client, NodeIndex node, Json reques
   TRY(Json state,
       ask_maintenance(client, node, "POST", "", request.dump(-1, ' ', false, Json::error_handler_t::replace)));
   auto heard = std::chrono::steady_clock::now();
+  const std::string silence =
+      "no response from this node through node " + client.ring()->node(client.contact()).address;
+  bool responds = true;
   for (PollPace pace; state.at("state") == "running";) {
-    pace.wait(progress_of(state.at("running")));
+    if (state.at("running").is_object()) turn.reset();
+    pace.wait(responds ? progress_of(state.at("running")) : "waiting: " + silence);
     auto newer = ask_maintenance(client, node, "GET", "?id=" + id, "");
-    if (!newer && std::chrono::steady_clock::now() - heard > kSilenceMax) return newer;
-    if (!newer) continue;
+    responds = newer.has_value();
+    if (!responds && std::chrono::steady_clock::now() - heard > kSilenceMax)
+      return fail(newer.error().code, silence + " for a minute (" + newer.error().detail + ")");
+    if (!responds) continue;
     state = *std::move(newer);
     heard = std::chrono::steady_clock::now();
   }
@@ -139,8 +161,12 @@ Status maintain_ring(const AdminAddress& contact, const std::string& names, cons
   const Ring& ring = *client.ring();
   std::map<uint16_t, Json> done;
   const Status rolled = run_steps(ring, steps, [&](const RollingStep& step) -> Status {
-    TRY_STATUS(wait_for_turn(client, survey));
-    TRY(done[step.node.raw], maintain_node(client, step.node, request));
+    const InterruptNote note(
+        "interrupted. Work that has begun on a node goes on, unless you run `ringlet compact --ring --cancel`. To "
+        "continue, run this command again with --nodes " +
+        remaining_nodes(ring, steps));
+    TRY(auto turn, wait_for_turn(client, survey));
+    TRY(done[step.node.raw], maintain_node(client, step.node, request, std::move(turn)));
     on_done(done[step.node.raw]);
     return {};
   });

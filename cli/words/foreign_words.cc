@@ -23,7 +23,9 @@ std::vector<std::string_view> own_words(const std::vector<std::string_view>& arg
     const std::string_view word = arguments[i], flag = word.substr(0, word.find('='));
     if (std::ranges::count(kDroppedWithValue, flag) > 0)
       i += flag == word ? 1U : 0U;
-    else if (word != "--no-color")
+    else if (word == "--version")
+      return {word};
+    else if (word != "--no-color" && word != "--debug")
       words.push_back(word == "--ssl" ? "--tls" : word);
   }
   return words;

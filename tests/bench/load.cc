@@ -3,7 +3,8 @@
 //
 //   load --target ringlet|redis --port P [--host H] --op read|write|fill [--connections 50] [--in-flight 1] [--seconds 5]
 //        [--keys 100000] [--value-bytes 100] [--rate R] [--server-pid PID] [--overloaded-is-fine 1] [--route any|owner|other]
-//        [--spin 0] [--table kv] [--burst 10]
+//        [--spin 0] [--table kv] [--burst 10] [--beside STATEMENT]
+// `--beside` repeats a statement on one more connection, and reports its median duration.
 // With `--burst`, the last tenth of every second has that many times the rate.
 // With a rate the generator spins on its core. With `--spin 0` it sends what is due once a millisecond and sleeps between; the delay counts as
 // latency. That is for loads on a virtual disk: a host goes on running a guest's core through shorter sleeps, and has no time left for the disk.
@@ -29,6 +30,7 @@
 #include "core/data/shard_of.h"
 #include "tests/bench/dialects.h"
 #include "tests/bench/histogram.h"
+#include "tests/bench/repeated_query.h"
 
 namespace ringlet::bench {
 namespace {
@@ -182,6 +184,13 @@ class Load {
       epoll_event event{.events = EPOLLIN, .data = {.ptr = &c}};
       epoll_ctl(epoll_, EPOLL_CTL_ADD, c.fd, &event);
     }
+    if (const std::string text = options.text("beside", ""); !text.empty()) {
+      const int fd = connect_to(options.text("host", "127.0.0.1"), static_cast<int>(options.number("port", 9042)));
+      blocking_exchange(fd, dialect_, dialect_.hello());
+      epoll_event event{.events = EPOLLIN, .data = {.ptr = &beside_.emplace(fd, text)}};
+      epoll_ctl(epoll_, EPOLL_CTL_ADD, fd, &event);
+      if (!beside_->begin(now_nanos())) die("cannot send the statement of --beside");
+    }
   }
 
   void run(double seconds) {
@@ -198,7 +207,9 @@ class Load {
       if (rate_ != 0 && !stopping_ && spins_) issue_due();
       const int n = epoll_wait(epoll_, events, 256, rate_ == 0 || stopping_ || !spins_ ? 100 : 0);
       for (int i = 0; i < n; ++i) {
-        if (events[i].data.ptr != nullptr)
+        if (beside_ && events[i].data.ptr == &*beside_)
+          errors_ += beside_->receive(now_nanos()) ? 0 : 1;
+        else if (events[i].data.ptr != nullptr)
           serve(*static_cast<Connection*>(events[i].data.ptr), events[i].events);
         else if (uint64_t ticks; ::read(timer, &ticks, sizeof ticks) > 0 && !stopping_)
           issue_due();
@@ -213,11 +224,11 @@ class Load {
     std::printf(
         "{\"requests_per_second\": %.0f, \"per_cpu_second\": %.0f, \"server_cpu_share\": %.2f, \"p50_us\": %.1f, "
         "\"p95_us\": %.1f, \"p99_us\": %.1f, \"p99_of_tenths_us\": %.1f, "
-        "\"p999_us\": %.1f, \"requests\": %llu, \"errors\": %llu, \"overloaded\": %llu}\n",
+        "\"p999_us\": %.1f, \"requests\": %llu, \"errors\": %llu, \"overloaded\": %llu, \"beside_ms\": %.1f}\n",
         rate, cpu > 0 ? static_cast<double>(latency_.total()) / cpu : 0.0, cpu / seconds_, latency_.micros(0.5),
         latency_.micros(0.95), latency_.micros(0.99), tenths_.median_p99(), latency_.micros(0.999),
         static_cast<unsigned long long>(latency_.total()), static_cast<unsigned long long>(errors_),
-        static_cast<unsigned long long>(overloaded_));
+        static_cast<unsigned long long>(overloaded_), beside_ ? beside_->median_millis() : 0.0);
   }
   bool failed() const { return errors_ != 0; }
 
@@ -343,6 +354,7 @@ class Load {
   const int epoll_;
   std::vector<ShardId> owners_;  // by key; empty: any connection asks for any
   std::vector<Connection> connections_;
+  std::optional<RepeatedQuery> beside_;
   Histogram latency_;
   Tenths tenths_;
   uint64_t dice_ = 88172645463325252u, next_key_ = 0, errors_ = 0, overloaded_ = 0, outstanding_ = 0;

@@ -1,13 +1,12 @@
 """What an application notices of other work. RINGLET_BASELINE names an earlier binary, which is measured in the same way.
 
-beside   point reads and writes of one node, alone and beside a repeated count(*) or export of a million rows, also in bursts
+beside   point reads and writes of one node, alone and beside a repeated count(*) of a million rows or the pages of their export, also in bursts
 index    the CPU time of all five nodes of a ring for one row by an index, and by its key
 cold     the 99th percentile of reads in the seconds after one of three nodes has restarted without its page cache
 
 The nodes have one core and the clients the other. Each figure is the median of its rounds."""
 
 import argparse
-import contextlib
 import json
 import os
 import pathlib
@@ -15,9 +14,8 @@ import random
 import statistics
 import subprocess
 import sys
-import threading
 import time
-from collections.abc import Iterator
+from functools import partial
 
 import rounds
 from cassandra import ConsistencyLevel
@@ -27,6 +25,7 @@ from suite import BINARY, done
 
 NODE_CORE, CLIENT_CORE = min(os.sched_getaffinity(0)), max(os.sched_getaffinity(0))
 ROWS, INDEXED_ROWS, COLD_ROWS, HOT_ROWS = 1_000_000, 50_000, 60_000, 20_000
+ANALYTICS = {"scan": "SELECT count(*) FROM bench.kv", "export": "SELECT * FROM bench.kv"}
 STEADY = ("--connections", 8, "--rate", 5000)
 LOADS: dict[str, tuple[str, tuple[object, ...]]] = {
     "one client's reads a second": ("requests_per_second", ("--connections", 1)),
@@ -41,56 +40,24 @@ def load(node: Member, *words: object) -> dict[str, float]:
     return dict(json.loads(subprocess.check_output([*map(str, command)])))
 
 
-def analyse(node: Member, kind: str) -> float:
-    """Returns its duration. Its client runs only when the load generator does not, or else on the node's core."""
-    words = ["cql", "-e", "SELECT count(*) FROM bench.kv"] if kind == "scan" else ["export", "bench.kv", "/dev/stdout"]
-    began = time.monotonic()
-    subprocess.run(["chrt", "--idle", "0", "taskset", "-c", f"{NODE_CORE},{CLIENT_CORE}", BINARY, *words, "--host", node.address],
-                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=True)
-    return time.monotonic() - began
-
-
-@contextlib.contextmanager
-def analysing(node: Member, kind: str) -> Iterator[list[float]]:
-    """Yields the durations of the runs that end within the block."""
-    durations: list[float] = []
-    ending = threading.Event()
-
-    def repeat() -> None:
-        while not ending.is_set():
-            took = analyse(node, kind)
-            if not ending.is_set():
-                durations.append(took)
-
-    thread = threading.Thread(target=repeat)
-    thread.start()
-    try:
-        yield durations
-    finally:
-        ending.set()
-        thread.join()
-
-
 def beside(binary: pathlib.Path, count: int) -> None:
     with Ring(1, lambda _: ("--memory", "256M"), binary=binary) as ring:
         node = ring.members[0]
         load(node, "--op", "fill", "--in-flight", 16)
         for command in ("flush", "compact"):
             done(node.ask(command, "bench"))
-        quiet_scan = statistics.median(analyse(node, "scan") for _ in range(5))
+        quiet_ms = {kind: load(node, "--connections", 0, "--seconds", 4, "--beside", text)["beside_ms"] for kind, text in ANALYTICS.items()}
+        print("  alone, " + " and ".join(f"the {kind} takes {took:.0f} ms" for kind, took in quiet_ms.items()))
         for label, (figure, words) in LOADS.items():
-            seen: dict[str, list[float]] = {"alone": [], "scan": [], "export": []}
-            scans: list[float] = []
-            for _ in range(count):
-                seen["alone"].append(load(node, "--seconds", 2, *words)[figure])
-                for kind in ("scan", "export"):
-                    with analysing(node, kind) as durations:
-                        seen[kind].append(load(node, "--seconds", 2, *words)[figure])
-                    scans += durations if kind == "scan" else []
-            alone, scan, export = (statistics.median(each) for each in seen.values())
-            slowed = f"{statistics.median(scans) / quiet_scan:.2f}" if scans else f"over {2 / quiet_scan:.0f}"
-            print(f"  {label}: {alone:,.0f} alone; {scan:,.0f} ({scan / alone:.2f}) beside the scan; {export:,.0f} ({export / alone:.2f}) "
-                  f"beside the export. The scan takes {slowed} times its {quiet_scan * 1000:.0f} ms.", flush=True)
+            seen = rounds.alternate({kind: partial(load, node, "--seconds", 3, *words, "--beside", text)
+                                     for kind, text in {"alone": "", **ANALYTICS}.items()}, count)
+            medians = {kind: statistics.median(each) for kind, each in rounds.field(seen, figure).items()}
+            line = f"  {label}: {medians['alone']:,.0f} alone"
+            for kind, quiet in quiet_ms.items():
+                took = statistics.median(rounds.field(seen, "beside_ms")[kind])
+                line += f"; {medians[kind]:,.0f} ({medians[kind] / medians['alone']:.2f}) beside the {kind}, which "
+                line += f"takes {took / quiet:.2f} times as long" if took and quiet else "did not end"
+            print(line, flush=True)
 
 
 def index(binary: pathlib.Path, count: int) -> None:

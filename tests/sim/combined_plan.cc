@@ -280,6 +280,8 @@ const std::map<std::string, std::string>& left_out(Scope scope) {
       {"tombstone-failure-threshold", "a lower one rejects the reads that check the model"},
       {"batch-size-fail-threshold", kRejects},
       {"ingest-tables-max", kRejects},
+      {"strict-cassandra", kRejects},
+      {"for-tests", "it only chooses the defaults of other settings"},
   };
   MUST(scope != Scope::scene);
   return scope == Scope::option ? options : settings;

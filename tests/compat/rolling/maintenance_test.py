@@ -1,6 +1,7 @@
 """--ring for compact, cleanup, scrub, verify, upgradesstables and repair. Run by restart_test.py."""
 
 import json
+import signal
 import subprocess
 
 from answers import until
@@ -64,3 +65,28 @@ def maintenance_takes_turns() -> None:
                 assert f"compact of k.t on {two.address}" in done(one.ask("compact", "--ring", "--cancel")).out
                 assert waiting.wait(60) == 0
             assert "was cancelled" in slow.communicate(timeout=60)[1] and slow.returncode == 1
+
+
+@test
+def commands_that_start_together() -> None:
+    """Of commands that start together, only one keeps a node busy, and an interrupted one says how to continue"""
+    with InstalledRing(size=2) as ring:
+        one, two = ring.members
+        done(one.ask("cql", "-e", f"{replicated('k', 2)}; CREATE TABLE k.t (k int PRIMARY KEY, v text)"))
+        for part in range(2):
+            rows = "".join(f"{part * 1000 + key},{hash(str(key))}\n" for key in range(1000))
+            done(ringlet("import", "k.t", "-", "--host", one.address, "--consistency", "ALL", stdin=f"k,v\n{rows}"))
+            for member in ring.members:
+                done(member.ask("flush"))
+                done(member.ask("compact", "--rate", "1"))
+        commands = [subprocess.Popen([BINARY, "compact", "k.t", "--ring", "--host", member.address], stderr=subprocess.PIPE, text=True,
+                                     preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) for member in ring.members]
+        try:
+            news = [next(line for line in command.stderr or () if "tables done" in line) for command in commands]
+            assert sorted("waiting" in line for line in news) == [False, True], news
+            assert sum(bool(member.get("maintenance")["running"]) for member in ring.members) == 1
+        finally:
+            for command in commands:
+                command.send_signal(signal.SIGINT)
+        for command in commands:
+            assert "run this command again with --nodes" in command.communicate(timeout=60)[1]
