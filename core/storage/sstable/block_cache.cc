@@ -4,6 +4,7 @@
 #include "core/storage/sstable/block_cache.h"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 #include <vector>
@@ -20,7 +21,8 @@ struct BlockCache::Block {
   uint32_t data_at;         // bytes from `this`
   uint8_t uses = 0;         // since it entered its queue, 3 at most
   Place place = Place::nowhere;
-  size_t room;  // taken of the allocator
+  uint32_t later = 0;  // see Foresight
+  size_t room;         // taken of the allocator
   size_t size;
   Block* older = nullptr;  // towards the next one to be evicted
   Block* newer = nullptr;
@@ -130,6 +132,11 @@ class Places {
     return perhaps && place.block->key.file == file ? place.block : nullptr;
   }
   void expect(uint64_t hash) const { __builtin_prefetch(&places_[hash & mask_]); }
+  Block* guess(uint32_t hash) const {  // by the low bits of a hash, without touching a block
+    size_t at = hash & mask_;
+    while (places_[at].block != nullptr && static_cast<uint32_t>(places_[at].hash) != hash) at = (at + 1) & mask_;
+    return places_[at].block;
+  }
   Block* find(const CacheKey& key, uint64_t hash) const {
     for (size_t at = hash & mask_;; at = (at + 1) & mask_) {
       const Place& place = places_[at];
@@ -177,6 +184,39 @@ class Places {
   size_t mask_ = 15, used_ = 0;
 };
 
+// A scan finds blocks in the order in which the last one found them. So each block remembers the hash of the one that was found three
+// hits later. While that keeps coming true, a hit prefetches the slot of the third block ahead, both ends of the second, which may lie
+// in two pages, and all of the next. A wrong guess only costs time.
+class Foresight {
+ public:
+  void found(Block* block, uint32_t hash, const Places& places) {
+    const bool is_repeated = std::ranges::find(recent_, block) != recent_.end();  // as by reads of one row
+    streak_ = hash == expected_[0] && !is_repeated ? std::min(streak_ + 1, kStreakOfScan) : 0;
+    if (recent_[0] != nullptr) recent_[0]->later = hash;
+    recent_ = {recent_[1], recent_[2], block};
+    expected_ = {expected_[1], expected_[2], block->later};
+    if (streak_ < kStreakOfScan) return;
+    const size_t bytes = std::min(block->room, kBytesMost);
+    places.expect(expected_[2]);
+    prefetch(places.guess(expected_[1]), bytes, bytes - 1);
+    prefetch(places.guess(expected_[0]), bytes, kLineBytes);
+  }
+  void forget(const Block* block) { std::ranges::replace(recent_, block, nullptr); }
+
+ private:
+  static constexpr size_t kBytesMost = 8u << 10;
+  static constexpr size_t kStreakOfScan =
+      6;  // point reads repeat their filter and index blocks, but not so many in a row
+  static void prefetch(const Block* block, size_t bytes, size_t step) {
+    for (size_t at = 0; block != nullptr && at < bytes; at += step)
+      __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(block) + at), 0, 2);
+  }
+
+  std::array<Block*, 3> recent_{};      // in the cache, or null; the oldest first
+  std::array<uint32_t, 3> expected_{};  // the nearest first
+  size_t streak_ = 0;
+};
+
 }  // namespace
 
 // Makes the block in the memory of `spare` if that fits without much waste (`spare` is null then); else allocates.
@@ -206,13 +246,14 @@ struct BlockCache::State {
   Scratch scratch;
   // The block evicted last: the next one of about its size takes its memory, without a call of malloc.
   Block* spare = nullptr;
-  uintptr_t expected = 0;  // the address of the block that entered its queue after the one that was found last
+  Foresight foresight;
 
   size_t bytes() const { return granted + small.bytes + main.bytes + pinned.bytes + places.bytes() + ghosts.bytes(); }
   size_t blocks() const { return small.blocks + main.blocks + pinned.blocks; }
   Block* find(const CacheKey& key) const { return places.find(key, hash_of(key)); }
 
   void unlink(Block* block) {
+    foresight.forget(block);
     places.remove(block);
     queue_of(block->place).remove(block);
     block->place = Block::Place::nowhere;
@@ -291,17 +332,6 @@ struct BlockCache::State {
     __builtin_prefetch(block->newer);
   }
 
-  // A scan finds blocks in the order in which an earlier one brought them. Once a find has followed that order, the next block is fetched
-  // from memory while the reader works on this one.
-  void expect_after(const Block* found) {
-    constexpr size_t kExpectedBytesMost = 8u << 10;
-    const bool is_in_order = reinterpret_cast<uintptr_t>(found) == expected;
-    expected = reinterpret_cast<uintptr_t>(found->newer);
-    if (!is_in_order || expected == 0) return;
-    for (size_t at = 0; at < std::min(found->room, kExpectedBytesMost); at += kLineBytes)
-      __builtin_prefetch(reinterpret_cast<const void*>(expected + at), 0, 2);
-  }
-
   void fit() {
     while (small.blocks + main.blocks > 0 && bytes() > capacity) evict_once();
   }
@@ -364,7 +394,7 @@ BlockCache::Handle BlockCache::find(const CacheKey& key) {
     return {};
   }
   ++state_->hits;
-  state_->expect_after(block);
+  state_->foresight.found(block, static_cast<uint32_t>(hash_of(key)), state_->places);
   if (block->uses < kUsesMax) ++block->uses;
   return Handle(block);
 }

@@ -34,6 +34,16 @@ uint16_t head_of(BytesView key, size_t common) {
 }
 
 bool read_long_entry(const char* at, const char* end, BlockEntry& entry) {
+  const auto byte = [at](size_t i) { return size_t{static_cast<uint8_t>(at[i])}; };
+  if (end - at >= 4 && (byte(0) | byte(1)) < 0x80 && (byte(2) & 0xC0) == 0x80) {  // a short key, and up to 16 KiB
+    const size_t suffix = byte(1), value = (byte(2) & 0x3F) << 8 | byte(3);
+    if (static_cast<size_t>(end - at) < 4 + suffix + value) return false;
+    entry.shared = byte(0);
+    entry.suffix = {at + 4, suffix};
+    entry.value = {at + 4 + suffix, value};
+    entry.next = at + 4 + suffix + value;
+    return true;
+  }
   ByteReader in({at, static_cast<size_t>(end - at)});
   entry.shared = in.unsigned_vint();
   const uint64_t suffix = in.unsigned_vint(), value = in.unsigned_vint();
