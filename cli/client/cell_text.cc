@@ -171,6 +171,7 @@ std::string with_escapes_of_cqlsh(std::string_view text) {
 Status refuse_mistaken_number(const Type& type, std::string_view text) {
   constexpr std::string_view kDay = "%Y%m%d", kMoment = "%Y%m%d%H%M%S";
   constexpr int64_t kMillisecondNs = 1000000;
+  if (type.kind != TypeKind::date && type.kind != TypeKind::timestamp && type.kind != TypeKind::time) return {};
   text = without_blanks(text);
   if (text.empty() || text.find_first_not_of("0123456789") != text.npos) return {};
   const std::string number(text);

@@ -27,6 +27,13 @@ size_t value_bytes_of(const CqlPipeline::Row& row) {
   return bytes;
 }
 
+// Rows have left the processor's cache by the time that they are answered. Fetched together, their cache misses overlap.
+void prefetch_values(const std::vector<std::optional<CqlPipeline::Row>>& rows) {
+  constexpr size_t kValuesMax = 8;
+  for (const auto& row : rows)
+    for (size_t i = 0; row && i < std::min(row->values.size(), kValuesMax); ++i) __builtin_prefetch(&row->values[i]);
+}
+
 }  // namespace
 
 Result<std::unique_ptr<CqlPipeline>> CqlPipeline::open(const CqlTarget& target, size_t connections, size_t window,
@@ -109,6 +116,7 @@ Status CqlPipeline::receive(Connection& connection) {
     if (ended) return fail(Errc::io, "the node closed the connection");
     if (*got < kReceiveBytes) break;
   }
+  if (connection.in.size() > window_) prefetch_values(connection.waiting);
   size_t taken = 0;
   while (true) {
     const BytesView left = BytesView(connection.in).substr(taken);

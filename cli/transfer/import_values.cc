@@ -37,6 +37,7 @@ Result<std::optional<Bytes>> value_of(const std::optional<std::string>& field, c
   };
   const auto advice = [&] { return gives_advice ? advice_for(options.forms, type, *field) : ""; };
   if (!is_valid_utf8(*field)) return wrong("not valid UTF-8; for a file from Windows, try --encoding windows-1252");
+  if (type.kind == TypeKind::text && !options.of_cqlsh) return *field;  // no other form applies to text
   if (options.forms.dates.empty())
     if (const Status meant = refuse_mistaken_number(type, *field); !meant) return wrong(meant.error().detail);
   const auto text = as_cql_writes(options.forms, type, options.of_cqlsh ? without_ways_of_cqlsh(type, *field) : *field);

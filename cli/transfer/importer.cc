@@ -376,7 +376,7 @@ Status Importer::send(const CsvRecord& record) {
   if (counters_) {
     TRY_STATUS(send_counters(row, *values, *part));
   } else {
-    std::vector<PlaceWritten> written = places_of(*values, parts_[*part]);
+    const PlacesOfRow written = places_of(*values, parts_[*part]);
     while (std::ranges::any_of(written, [this](const PlaceWritten& one) { return under_way_.must_wait(one); }))
       TRY_STATUS(turn(100));
     if (stored_points_ && parts_[*part].is_row) {
@@ -390,7 +390,7 @@ Status Importer::send(const CsvRecord& record) {
     const uint64_t lane = written.back().place;  // of the partition, where rows have static columns
     while (!pipeline_->has_room(lane)) TRY_STATUS(turn(100));
     for (const PlaceWritten& one : written) under_way_.add(one);
-    pending_.back().written = std::move(written);
+    pending_.back().written = written;
     std::optional<int64_t> by_default = at;
     if (has_own_timestamps()) {  // the node takes a USING TIMESTAMP that says the same as the default for none
       ByteWriter(values->emplace_back(Bytes()).value()).big(at);
@@ -406,8 +406,8 @@ Status Importer::send(const CsvRecord& record) {
   return {};
 }
 
-std::vector<PlaceWritten> Importer::places_of(const CqlValues& values, const RecordPart& part) const {
-  std::vector<PlaceWritten> places;
+PlacesOfRow Importer::places_of(const CqlValues& values, const RecordPart& part) const {
+  PlacesOfRow places;
   if (part.is_row) places.push_back({hash_of(values, key_values_), hash_of(values, part.values)});
   if (const RecordPart& statics = parts_.back(); !statics.is_row)
     places.push_back({hash_of(values, partition_values_), hash_of(values, statics.values)});

@@ -83,7 +83,7 @@ class Importer {
     uint64_t line = 0, end_offset = 0, end_line = 0;
     std::string text = {};  // as the file has it, until its fate is known; only where refused rows are kept
     bool done = false, refused = false;
-    std::vector<PlaceWritten> written = {};
+    PlacesOfRow written = {};
     std::optional<int64_t> time_ms = {};
   };
   struct Settled {
@@ -115,7 +115,7 @@ class Importer {
   Status choose_start(CqlClient& client);
   Status send_rows();
   Status send(const CsvRecord& record);
-  std::vector<PlaceWritten> places_of(const CqlValues& values, const RecordPart& part) const;
+  PlacesOfRow places_of(const CqlValues& values, const RecordPart& part) const;
   Status send_counters(uint64_t row, const CqlValues& values, size_t part);
   Status turn(int wait_ms);
   bool is_turn_due(uint64_t row) const;

@@ -3,6 +3,7 @@
 // else at the same place. Places and what is written are told by their hashes: where those of two are alike, one waits in vain.
 #pragma once
 
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,19 @@ using namespace client;  // the protocol's words
 
 struct PlaceWritten {
   uint64_t place = 0, what = 0;
+};
+
+// A row writes its own place, that of its partition, or both.
+class PlacesOfRow {
+ public:
+  void push_back(const PlaceWritten& place) { places_.at(count_++) = place; }
+  const PlaceWritten* begin() const { return places_.data(); }
+  const PlaceWritten* end() const { return places_.data() + count_; }
+  const PlaceWritten& back() const { return places_.at(count_ - 1); }
+
+ private:
+  std::array<PlaceWritten, 2> places_;
+  size_t count_ = 0;
 };
 
 // Of some of a row's values, in that order.

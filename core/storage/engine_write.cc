@@ -154,12 +154,24 @@ Task<void> Engine::write_loop() {
   }
 }
 
+// A waiter was last used before the sync. That of a CQL request fills four cache lines, and its answer needs both ends.
+static void prefetch_waiter(const WriteWaiter* waiter) {
+  constexpr uintptr_t kLineBytes = 64;
+  const auto at = reinterpret_cast<uintptr_t>(waiter);
+  __builtin_prefetch(waiter);
+  __builtin_prefetch(reinterpret_cast<const void*>(at + (3 * kLineBytes)));
+  __builtin_prefetch(reinterpret_cast<const void*>(at + (4 * kLineBytes) - 1));
+}
+
 void Engine::finish(WriteGroup& group, const Status& status) {
   shard_->must_be_home();        // the log has answered from its own thread
   constexpr size_t kAhead = 16;  // so many cache misses overlap
   const auto expect = [&group](size_t first, bool near) {
-    for (size_t i = first; i < std::min(first + kAhead, group.writes().size()); ++i)
-      (*group.writes()[i].store)->active->expect(group.writes()[i].token, near);
+    for (size_t i = first; i < std::min(first + kAhead, group.writes().size()); ++i) {
+      const WriteGroup::Write& write = group.writes()[i];
+      (*write.store)->active->expect(write.token, near);
+      prefetch_waiter(write.waiter);
+    }
   };
   expect(0, false);
   for (size_t i = 0; i < group.writes().size(); ++i) {

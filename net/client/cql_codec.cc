@@ -62,11 +62,14 @@ void message(uint8_t opcode, int16_t stream, Bytes& out, Body body, uint8_t flag
 
 void append_values(const CqlValues& values, ByteWriter& out, bool leaves_nulls_unset = false) {
   short_(values.size(), out);
+  size_t at = out.size(), end = at;
+  for (const auto& value : values) end += sizeof(int32_t) + (value ? value->size() : 0);
+  Bytes& bytes = out.out();
+  resize_for_overwrite(bytes, end);
   for (const auto& value : values) {
-    if (value)
-      long_string(*value, out);
-    else
-      out.big(int32_t{leaves_nulls_unset ? -2 : -1});
+    store_big(bytes.data() + at, value ? static_cast<int32_t>(value->size()) : leaves_nulls_unset ? -2 : -1);
+    at += sizeof(int32_t);
+    if (value) at += value->copy(bytes.data() + at, value->size());
   }
 }
 
