@@ -80,6 +80,21 @@ TEST_SUITE("sstable_block") {
     CHECK(layout.take(Bytes("\0\1\1kv\0", 6)));
   }
 
+  TEST_CASE("lengths of one, two and three bytes are read, and an entry that is cut short is rejected") {
+    for (const size_t key_bytes : {1U, 127U, 128U}) {
+      for (const size_t value_bytes : {127U, 128U, 255U, 256U, 16383U, 16384U}) {
+        const Model model{{Bytes(key_bytes, 'k'), Bytes(value_bytes, 'v')}};
+        const Bytes block = block_of(model, kDataRestartInterval);
+        BlockCursor cursor;
+        stands_on(cursor, cursor.open(block) && cursor.first(), model, model.begin());
+        BlockBuilder builder(kDataRestartInterval);
+        builder.add(model.begin()->first, model.begin()->second);
+        Bytes stored(builder.finish());
+        CHECK_FALSE(BlockLayout().take(stored.erase(stored.size() - 2, 1)));
+      }
+    }
+  }
+
   TEST_CASE("a layout that was used for a larger block lays out the next one as a new one would") {
     Model large, small;
     for (char c = 'a'; c < 'z'; ++c) large[Bytes(3, c)] = Bytes(3000, c);
