@@ -125,6 +125,57 @@ def transfers() -> None:
         done(node.ask("dataset", "load", "shop.prices", path / "set", "--switch"))
 
 
+def plain_tables() -> None:
+    """A large import of CSV, and scans with filters and aggregates of a memtable, of several files and of one."""
+    rng = random.Random(1)
+    queries = ("SELECT count(*), avg(kilograms), max(stops) FROM depot.parcels",
+               "SELECT number, street FROM depot.parcels WHERE kilograms < 0.2 ALLOW FILTERING",
+               "SELECT sum(stops) FROM depot.parcels WHERE zone = 'z7' AND stops > 3 ALLOW FILTERING",
+               "SELECT max(minutes) FROM depot.legs WHERE minutes < 40 ALLOW FILTERING")
+    with Ring(1) as ring:
+        [node], file = ring.members, ring.path / "rows.csv"
+        session = ring.connect(level=ConsistencyLevel.ONE)
+        session.execute(replicated("depot", 1))
+        session.execute("CREATE TABLE depot.parcels (number bigint PRIMARY KEY, zone text, street text, stops int, kilograms double, sent timestamp)")
+        session.execute("CREATE TABLE depot.legs (parcel bigint, leg int, minutes int, PRIMARY KEY (parcel, leg))")
+        for first in range(0, 150_000, 50_000):
+            file.write_text("number,zone,street,stops,kilograms,sent\n" + "".join(
+                f"{number},z{rng.randrange(40)},{rng.randbytes(rng.randint(3, 14)).hex()} Road,{rng.randrange(9)},{rng.uniform(0, 30):.3f},"
+                f"{DAY}T{rng.randrange(24):02}:{rng.randrange(60):02}:00Z\n" for number in range(first, first + 50_000)))
+            done(node.ask("import", "depot.parcels", file))
+            file.write_text("parcel,leg,minutes\n" + "".join(f"{row // 4},{row % 4},{rng.randrange(600)}\n" for row in range(first, first + 10_000)))
+            done(node.ask("import", "depot.legs", file))
+            for text in queries * 3:
+                session.execute(text).all()
+            done(node.ask("flush"))
+        done(node.ask("compact", "depot"))
+        for text in queries * 8:
+            session.execute(text).all()
+
+
+def vectors() -> None:
+    """Exact searches by each measure, in a memtable and in a file."""
+    rng = random.Random(1)
+
+    def vector(dimension: int) -> str:
+        return f"[{', '.join(f'{rng.gauss(0, 0.1):.4f}' for _ in range(dimension))}]"
+
+    with Ring(1) as ring:
+        [node], file = ring.members, ring.path / "rows.csv"
+        session = ring.connect(level=ConsistencyLevel.ONE)
+        session.execute(replicated("photos", 1))
+        for measure, dimension in (("cosine", 96), ("euclidean", 40), ("dot_product", 256)):
+            table = f"photos.by_{measure}"
+            session.execute(f"CREATE TABLE {table} (name text PRIMARY KEY, features vector<float, {dimension}>)")
+            session.execute(f"CREATE INDEX ON {table} (features) USING 'sai' WITH OPTIONS = {{'similarity_function': '{measure}'}}")
+            file.write_text("name,features\n" + "".join(f'photo{row},"{vector(dimension)}"\n' for row in range(300_000 // dimension)))
+            done(node.ask("import", table, file))
+            for searches in (50, 400):
+                for _ in range(searches):
+                    session.execute(f"SELECT name FROM {table} ORDER BY features ANN OF {vector(dimension)} LIMIT 5").all()
+                done(node.ask("flush"))
+
+
 def tls() -> None:
     """A login, TLS and LZ4 on a node with two shards."""
     with Folder() as folder:
@@ -164,4 +215,4 @@ def repair() -> None:
         done(second.ask("repair", "shop"))
 
 
-LOADS = (requests, storage, transfers, tls, replicas, repair)
+LOADS = (requests, storage, transfers, plain_tables, vectors, tls, replicas, repair)
