@@ -33,7 +33,8 @@ async function read() {
   const [roles, permissions, listed] = await Promise.all([
     run("SELECT role, can_login, is_superuser, member_of FROM system_auth.roles"),
     run("SELECT role, resource, permissions FROM system_auth.role_permissions"),
-    run("LIST ROLES"),
+    // Only this shows limits. It needs a login, and another permission than the tables above.
+    run("LIST ROLES").catch((error) => (error.status === 403 ? { rows: [] } : Promise.reject(error))),
   ]).catch((error) => {
     if (error.status === 403 && !mayManage()) return [];
     throw error;

@@ -172,7 +172,7 @@ class Query {
     }
     co_await running.join();
     if (!failure_) co_return co_await respond(QueryResult{.warnings = std::move(list_warnings_)});
-    Error error = co_await with_down_nodes(failure_->error);
+    Error error = co_await with_down_nodes(node_, failure_->error);
     const std::string field = body_.field_of(failure_->index);
     co_return refuse_field({field, '"' + field + "\" failed: " + error.detail}, refuse(error).status);
   }
@@ -194,22 +194,10 @@ class Query {
 
   Task<Response> refuse_statement(Error error) {
     const auto* at = error.payload.get<SyntaxPosition>();
-    if (error.code != Errc::syntax || at == nullptr) co_return refuse(co_await with_down_nodes(std::move(error)));
+    if (error.code != Errc::syntax || at == nullptr)
+      co_return refuse(co_await with_down_nodes(node_, std::move(error)));
     co_return Response{.status = 400,
                        .body = dump(Json{{"error", error.detail}, {"line", at->line}, {"column", at->column}})};
-  }
-
-  // Cassandra's message for too few replicas names no node.
-  Task<Error> with_down_nodes(Error error) {
-    if (error.code != Errc::unavailable) co_return error;
-    const RingRef ring = co_await node_.catalog().ring();
-    if (!ring) co_return error;
-    std::string down;
-    for (const RingNode& entry : ring->nodes())
-      if (entry.id != node_.info().host_id && !node_.ring_keeper().sight_of(entry.id).answers)
-        down += (down.empty() ? "" : ", ") + entry.address;
-    if (!down.empty()) error.detail += " (down: " + down + ")";
-    co_return error;
   }
 
   struct Failure {
@@ -265,6 +253,18 @@ class Queries {
 };
 
 }  // namespace
+
+Task<Error> with_down_nodes(Node& node, Error error) {
+  if (error.code != Errc::unavailable) co_return error;
+  const RingRef ring = co_await node.catalog().ring();
+  if (!ring) co_return error;
+  std::string down;
+  for (const RingNode& entry : ring->nodes())
+    if (entry.id != node.info().host_id && !node.ring_keeper().sight_of(entry.id).answers)
+      down += (down.empty() ? "" : ", ") + entry.address;
+  if (!down.empty()) error.detail += " (down: " + down + ")";
+  co_return error;
+}
 
 void add_query_requests(Routes& routes, Node& node) {
   routes.add_for_caller(

@@ -14,6 +14,9 @@
 
 namespace ringlet::http {
 
+// Cassandra's message for too few replicas names no node.
+Task<Error> with_down_nodes(Node& node, Error error);
+
 void add_query_requests(Routes& routes, Node& node);  // the node outlives every request
 
 }  // namespace ringlet::http

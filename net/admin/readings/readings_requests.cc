@@ -20,6 +20,7 @@
 #include "core/query/limited_access.h"
 #include "net/admin/answers.h"
 #include "net/admin/json_body.h"
+#include "net/admin/query_requests.h"
 #include "net/admin/readings/chart_read.h"
 #include "net/admin/readings/table_reader.h"
 #include "net/http/limits.h"
@@ -259,6 +260,7 @@ Task<Response> answer_readings(ReadingsHandler handler, Node& node, ReadingsShar
   co_await shared.places.acquire();
   Result<std::string> text = co_await handler(checked);
   shared.places.release();
+  if (!text) co_return refuse(co_await with_down_nodes(node, std::move(text).error()));
   co_return answer(std::move(text));
 }
 
