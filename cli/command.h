@@ -45,6 +45,7 @@ void add_rollup(CommandLine& line);
 void add_retention(CommandLine& line);
 void add_grant(CommandLine& line);
 void add_tile(CommandLine& line);
+void add_display(CommandLine& line);
 void add_mqtt(CommandLine& line);
 void add_cql(CommandLine& line);
 void add_import(CommandLine& line);

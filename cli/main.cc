@@ -28,7 +28,7 @@ const Group kGroups[] = {
     {"Monitor a node",
      {add_status, add_alert, add_ring, add_log, add_diagnose, add_tables, add_clock, add_cert, add_inspect}},
     {"Back up and restore", {add_snapshot, add_restore, add_backup, add_job}},
-    {"Manage access", {add_role, add_grant, add_token}},
+    {"Manage access", {add_role, add_grant, add_token, add_display}},
     {"Maintain data files", {add_flush, add_compact, add_verify, add_scrub, add_cleanup, add_upgrade, add_repair}},
     {"Manage a gateway", {add_firmware, add_gateway}},
     {"Manage a fleet", {add_site, add_hub, add_rollout}},

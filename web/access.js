@@ -91,9 +91,9 @@ async function addRole() {
         async () => {
           const role = quoted(name.value.trim());
           const limit = only.value.trim() && ` AND OPTIONS = {'only': ${literal(only.value.trim().replace(/,\s+/g, ","))}}`;
-          await run(`CREATE ROLE ${role} WITH PASSWORD = ${literal(password.input.value)} AND LOGIN = true${limit}`);
+          const { warnings = [] } = await run(`CREATE ROLE ${role} WITH PASSWORD = ${literal(password.input.value)} AND LOGIN = true${limit}`);
           await give(what.value, role);
-          notice(`${name.value} can now log in.`);
+          notice(`${name.value} can now log in.${warnings.map((warning) => ` Warning: ${warning}.`).join("")}`);
           refresh();
         },
         "main",

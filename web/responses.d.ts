@@ -218,6 +218,7 @@ export interface Alerts {
   firing: Change[];
   destinations: Destination[];
   dismissed?: number;
+  limited?: boolean;
 }
 
 export interface AlertHistory {
@@ -302,6 +303,7 @@ export interface DisplayLink {
 export interface DisplayLinks {
   links: DisplayLink[];
   token?: string;
+  warnings?: string[];
 }
 
 export interface Scope {

@@ -17,7 +17,7 @@ import { ask, live, urlOf } from "./node.js";
 import { nameOf } from "./readings.js";
 import { tablesNamed } from "./schema.js";
 import { chartPath } from "./series_list.js";
-import { when } from "./words.js";
+import { sentence, when } from "./words.js";
 
 /** @import { DisplayLinks, Tile } from "./responses.js" */
 
@@ -225,12 +225,13 @@ export async function displayLinksDialog() {
     only,
   ];
   const made = form("Display links", parts, "Create link", async () => {
-    const { token } = await ask(linksPath, {
+    const { token, warnings = [] } = await ask(linksPath, {
       name: name.value(),
-      only: only.value() ? only.value().split(/\s*,\s*/) : [],
+      only: only.value() ? only.value().split(/\s*(?<!\\),\s*/).map((pair) => pair.replace(/\\(.)/g, "$1")) : [],
     });
     dialog("Copy the link now", [
       h("p", {}, "It is shown only once."),
+      ...warnings.map((/** @type {string} */ warning) => h("p", { class: "warned" }, sentence(warning))),
       copyable(`${urlOf("/")}#/display/${token}`, "Copy the link"),
     ]);
   });

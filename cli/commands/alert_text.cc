@@ -2,6 +2,7 @@
 #include "cli/commands/alert_text.h"
 
 #include "cli/client/text_table.h"
+#include "cli/words/usage.h"
 #include "core/base/json.h"
 #include "core/base/numbers.h"
 #include "core/data/time_text.h"
@@ -67,21 +68,25 @@ std::string alert_lines(const Json& changes) {
 }  // namespace
 
 std::string alert_rules_text(const Json& overview) {
+  const bool is_limited = overview.value("limited", false);  // then destinations and most counts are withheld
+  const std::vector<std::string> counts = split_list(is_limited ? "firing" : "series,pending,firing");
   std::vector<std::vector<std::string>> rows;
   std::string notes;
   for (const Json& rule : overview.at("rules")) {
     const std::string name = shown_member(rule, "name");
     std::string to;
     for (const Json& each : rule.at("to")) to += (to.empty() ? "" : ",") + printable(each.get<std::string>());
-    rows.push_back({name, alert_condition(rule), to.empty() ? "nobody" : to});
+    rows.push_back({name, alert_condition(rule)});
+    if (!is_limited) rows.back().push_back(to.empty() ? "nobody" : to);
     if (rule.contains("hours"))
       rows.back()[1] += ", active " + shown_member(rule, "hours") + " " + printable(rule.value("time_zone", "UTC"));
     if (rule.value("ignores_hours", false))
-      notes += name + " is active all day, because the node's clock is not trusted: see `ringlet clock`\n";
+      notes += name + " is active all day, because the node's clock is not trusted" +
+               (is_limited ? "\n" : ": see `ringlet clock`\n");
     if (rule.value("remind_seconds", 0) != 0)
       rows.back()[1] += ", reminds every " + shown_seconds(rule, "remind_seconds");
-    for (const char* count : {"series", "pending", "firing"})
-      rows.back().push_back(rule.at("evaluated_ms").is_null() ? "-" : shown_member(rule, count));
+    for (const std::string& count : counts)
+      rows.back().push_back(rule.at("evaluated_ms").is_null() ? "-" : shown_member(rule, count.c_str()));
     if (!rule.at("muted_until_ms").is_null())
       notes += name + " is muted until " + shown_time(rule, "muted_until_ms") + "\n";
     for (const Json& mute : rule.value("mutes", Json::array()))
@@ -91,16 +96,19 @@ std::string alert_rules_text(const Json& overview) {
                shown_seconds(rule, "late_seconds") + " late: unless that was an import, check --late and the clocks\n";
     if (rule.at("error") != "")
       notes += name + " cannot be evaluated: " + shown_member(rule, "error") + "\n";
-    else if (rule.contains("late_seconds") && !rule.at("evaluated_ms").is_null() && rule.at("series") == 0)
+    else if (!is_limited && rule.contains("late_seconds") && !rule.at("evaluated_ms").is_null() &&
+             rule.at("series") == 0)
       notes += name + " has found no row from the last " + shown_seconds(rule, "late_seconds") +
                ": if sensors are reporting, check --tag, --late and the clocks\n";
   }
-  if (rows.empty()) return "there are no alert rules\n";
-  return text_table({"rule", "condition", "to", "series", "pending", "firing"}, rows) + notes +
-         alert_lines(overview.at("firing"));
+  if (rows.empty()) return is_limited ? "no alert rule is shown for your series\n" : "there are no alert rules\n";
+  std::vector<std::string> header = split_list(is_limited ? "rule,condition" : "rule,condition,to");
+  header.insert(header.end(), counts.begin(), counts.end());
+  return text_table(header, rows) + notes + alert_lines(overview.at("firing"));
 }
 
 std::string alert_destinations_text(const Json& overview) {
+  if (overview.value("limited", false)) return "destinations are not shown to a login that is limited to tag values\n";
   const std::vector<std::string> columns = {"name", "url", "format", "waiting", "delivered", "dropped"};
   std::vector<std::vector<std::string>> rows;
   std::string notes;

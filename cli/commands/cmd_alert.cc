@@ -96,8 +96,9 @@ Status prepare(AlertWork& work) {
 }
 
 int list(const AlertWork& work) {
-  return show(work, get(work),
-              [](const Json& json) { return alert_rules_text(json) + "\n" + alert_destinations_text(json); });
+  return show(work, get(work), [](const Json& json) {
+    return alert_rules_text(json) + (json.value("limited", false) ? "" : "\n" + alert_destinations_text(json));
+  });
 }
 
 int list_history(const AlertWork& work) {

@@ -7,6 +7,7 @@
 #include "cli/command.h"
 #include "cli/commands/admin_options.h"
 #include "cli/commands/answer.h"
+#include "cli/commands/only_flag.h"
 #include "cli/commands/password_file.h"
 #include "cli/serve/data_directory.h"
 #include "cli/serve/machine.h"
@@ -98,8 +99,8 @@ int change(const RoleWork& work, const std::string& verb, const char* done) {
     options.push_back("PASSWORD = " + cql_string(*password));
   }
   if (!work.only.empty() || work.unlimited) {
-    const auto limit = limit_of_pairs(work.only);
-    if (!limit) return wrong_usage("--only: " + limit.error().detail);
+    const auto limit = limit_of_flags(work.only);
+    if (!limit) return wrong_usage(limit.error().detail);
     options.push_back("OPTIONS = {'only': " + cql_string(limit->text()) + "}");
   }
   if (verb == "CREATE") options.emplace_back("LOGIN = true");
@@ -131,8 +132,7 @@ void add_role(CommandLine& line) {
       ->one_of({"on", "off"});
   command
       ->add_option("--only", &work->only,
-                   "let the role read only series with this tag, and write nothing; repeat it to require other tags or "
-                   "allow other values")
+                   std::string("let the role read only series with this tag, and write nothing; ") + kOnlyFlagHelp)
       ->type_name("TAG=VALUE");
   command->add_flag("--unlimited", work->unlimited, "lift the limit of --only")->excludes(command->find("--only"));
   command->add_option("--name", &work->name, "name of the administrator")->type_name("NAME");

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -26,23 +27,65 @@ struct TileWork {
   bool replaces = false;
 };
 
-// "site=a,sensor=b". A part without = continues the value before it, which may therefore have commas. So does all that follows line
-// protocol's key column, as in "series=room=2,sensor=a".
+// As in line protocol, a backslash makes the next of these characters part of a name or a value.
+constexpr std::string_view kEscapedInSeries = ",= ";
+
+bool is_escape_at(std::string_view text, size_t at) {
+  return text[at] == '\\' && at + 1 < text.size() && kEscapedInSeries.contains(text[at + 1]);
+}
+
+std::string with_escapes(std::string_view text) {
+  std::string escaped;
+  for (const char c : text) escaped.append(kEscapedInSeries.contains(c) ? "\\" : "") += c;
+  return escaped;
+}
+
+std::string without_escapes(std::string_view text) {
+  std::string plain;
+  for (size_t i = 0; i < text.size(); ++i)
+    if (!is_escape_at(text, i)) plain += text[i];
+  return plain;
+}
+
+// The parts keep their escapes.
+std::vector<std::string> split_unescaped(std::string_view text, char between) {
+  std::vector<std::string> parts(text.empty() ? 0 : 1);
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == between && (i == 0 || !is_escape_at(text, i - 1)))
+      parts.emplace_back();
+    else
+      parts.back() += text[i];
+  }
+  return parts;
+}
+
+// "site=a,sensor=b". A part without = continues the value before it, which may therefore have commas. All that follows line
+// protocol's key column is its value, escapes included, as in "series=room=2,sensor=a".
 Result<Json> series_key_of(const std::string& text) {
   Json key = Json::object();
   std::string name;
-  for (const std::string& part : split_list(text)) {
-    const size_t equals = part.find('=');
-    if (name == "series" || (equals == std::string::npos && !name.empty())) {
-      key[name] = key[name].get<std::string>() + "," + part;
+  const auto value_of = [&name](const std::string& part) { return name == "series" ? part : without_escapes(part); };
+  for (const std::string& part : split_unescaped(text, ',')) {
+    const std::vector<std::string> sides = split_unescaped(part, '=');
+    if (name == "series" || (sides.size() < 2 && !name.empty())) {
+      key[name] = key[name].get<std::string>() + "," + value_of(part);
       continue;
     }
-    if (equals == std::string::npos || equals == 0)
+    if (sides.size() < 2 || sides[0].empty())
       return fail(Errc::config, "--series '" + printable(text) + "': write COLUMN=VALUE, as in sensor=boiler-1");
-    name = part.substr(0, equals);
-    key[name] = part.substr(equals + 1);
+    name = without_escapes(sides[0]);
+    key[name] = value_of(part.substr(sides[0].size() + 1));
   }
   return key;
+}
+
+// The inverse of series_key_of().
+std::string series_key_text(const Json& key) {
+  std::vector<std::string> parts;
+  for (const auto& [name, value] : key.items())
+    if (name != "series") parts.push_back(with_escapes(name) + "=" + with_escapes(value.get<std::string>()));
+  if (key.contains("series")) parts.push_back("series=" + key.at("series").get<std::string>());
+  return join_list(parts, ",");
 }
 
 // Only the settings that were given.
@@ -55,8 +98,11 @@ Result<Json> tile_settings(const TileWork& work) {
                                      {"time_zone", &work.time_zone},
                                      {"group_by", &work.group_by}})
     if (text->has_value()) body[member] = **text;
-  for (const auto& [member, text] : {std::pair{"columns", &work.columns}, {"groups", &work.groups}})
-    if (text->has_value()) body[member] = split_list(**text);
+  for (const auto& [member, text] : {std::pair{"columns", &work.columns}, {"groups", &work.groups}}) {
+    if (!text->has_value()) continue;
+    body[member] = Json::array();
+    for (const std::string& part : split_unescaped(**text, ',')) body[member].push_back(without_escapes(part));
+  }
   for (const auto& [member, text] : {std::pair{"range_seconds", &work.range}, {"window_seconds", &work.window}}) {
     if (!text->has_value()) continue;
     TRY(body[member], **text == "0" ? Result<uint64_t>(0) : parse_seconds(**text));
@@ -81,11 +127,7 @@ void print_tiles(const Json& json) {
   for (const Json& tile : json.at("tiles")) {
     const auto text = [&tile](const char* name) { return printable(tile.value(name, "")); };
     std::vector<std::string> series;
-    for (const Json& one : tile.value("series", Json::array())) {
-      std::vector<std::string> parts;
-      for (const auto& [name, value] : one.at("key").items()) parts.push_back(name + "=" + value.get<std::string>());
-      series.push_back(join_list(parts, ","));
-    }
+    for (const Json& one : tile.value("series", Json::array())) series.push_back(series_key_text(one.at("key")));
     rows.push_back({text("name"), text("kind"), text("keyspace") + "." + text("table"),
                     printable(join_list(tile.value("columns", std::vector<std::string>()), ",")),
                     series.empty() ? "all" : printable(join_list(series, " "))});
@@ -131,9 +173,14 @@ void add_tile(CommandLine& line) {
   command->add_flag("--replace", work->replaces, "replace a tile of the same name");
   command->add_option("--table", &work->table, "the table to read")->type_name("KEYSPACE.TABLE");
   command->add_option("--column", &work->columns, "the fields to show, separated by commas")->type_name("COLUMN");
-  command->add_option("--series", &work->series, "a series by its key, such as site=a,sensor=b; repeat it for several")
+  command
+      ->add_option("--series", &work->series,
+                   "a series by its key or all its tags, such as site=a,sensor=b, with a backslash before a comma or = "
+                   "in a value; repeat it for several")
       ->type_name("SERIES");
-  command->add_option("--kind", &work->kind, "what to show, such as value or chart (default: value)")
+  command
+      ->add_option("--kind", &work->kind,
+                   "value, chart, or total, which adds the latest values of several series (default: value)")
       ->type_name("KIND");
   command->add_option("--label", &work->label, "the heading (default: the name)")->type_name("TEXT");
   command->add_option("--unit", &work->unit, "shown after the value")->type_name("TEXT");

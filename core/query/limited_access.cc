@@ -8,6 +8,8 @@
 #include "core/data/change_log.h"
 #include "core/data/own_telemetry.h"
 #include "core/query/authorization.h"
+#include "core/query/limit_warnings.h"
+#include "core/series/description.h"
 #include "core/series/own_keys.h"
 
 namespace ringlet {
@@ -32,6 +34,31 @@ Status check_limit_fits(const Table& table, const TagLimit& limit) {
                                         ", which the node keeps for itself");
   TRY_STATUS(series::OwnKeys::bind(table, limit));
   return {};
+}
+
+std::vector<std::string> limit_warnings(const Schema& schema, const TagLimit& limit) {
+  // A roll-up without tag columns fits any limit.
+  const auto fits_a_table = [&schema](const TagLimit& part) {
+    for (const auto& [name, keyspace] : schema.keyspaces)
+      for (const auto& [table_name, table] : keyspace->tables)
+        if (check_limit_fits(*table, part) && !series::describe(*table).is_rollup) return true;
+    return false;
+  };
+  std::vector<std::string> warnings;
+  const bool has_tables = limit.is_set() && fits_a_table({});
+  for (const auto& [tag, values] : limit.tags) {
+    if (has_tables && !fits_a_table({{{tag, values}}}))
+      warnings.push_back("no table has the tag " + tag +
+                         " in its partition key, so this limit shows nothing yet: check its spelling");
+    for (const std::string& value : values)
+      if (std::ranges::any_of(limit.tags, [&value](const auto& one) { return value.contains(',' + one.first + '='); }))
+        warnings.push_back(std::string("'")
+                               .append(value)
+                               .append("' counts as one value of ")
+                               .append(tag)
+                               .append(": to allow several, give each its own TAG=VALUE"));
+  }
+  return warnings;
 }
 
 bool may_read_limited(const Schema& schema, RoleId role, const Table& table) {

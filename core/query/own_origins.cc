@@ -56,6 +56,13 @@ Task<Result<std::set<SitePath>>> list_own_sites(Coordinator& coordinator, TableR
 
 }  // namespace
 
+std::string for_limited_login(std::string doubts) {
+  const size_t command = doubts.find("`ringlet ");
+  const size_t advice = command == std::string::npos ? command : doubts.rfind(". ", command);
+  if (advice != std::string::npos) doubts.replace(advice, std::string::npos, ". The operator can tell you more");
+  return doubts;
+}
+
 Task<Result<TableOrigins>> own_origins(const TableOrigins& all, bool needs_healthy, Coordinator& coordinator,
                                        TableRef table, SeriesReadOptions options, const RequestContext& context) {
   MUST(context.only != nullptr);

@@ -390,7 +390,7 @@ Task<Result<QueryResult>> Processor::select(const PreparedStatement& statement, 
     if (of_table != nullptr)
       if (std::string late = origin_warning(*of_table, bound, *std::get<RowsResult>(result.body).metadata);
           !late.empty())
-        result.warnings.push_back(std::move(late));
+        result.warnings.push_back(limit.is_set() ? for_limited_login(std::move(late)) : std::move(late));
     if ((plan.selection().aggregates() || plan.group_plan() != nullptr) && removed_rows_.has_horizon(*table))
       co_await warn_of_removed_rows(removed_rows_, bound, limit.is_set(), result.warnings);
   }

@@ -62,10 +62,12 @@ struct AlertsListing {
     archive(shown("evaluator", overview.evaluator), shown("rules", overview.rules).shape("Rule"),
             shown("firing", overview.firing).shape("Change"),
             shown("destinations", overview.destinations).shape("Destination"),
-            shown("dismissed", dismissed.value_or(0)).only_if(dismissed.has_value()));
+            shown("dismissed", dismissed.value_or(0)).only_if(dismissed.has_value()),
+            shown("limited", is_limited).only_if(is_limited));
   }
   alerts::Overview overview;
   std::optional<uint64_t> dismissed;
+  bool is_limited = false;
 };
 
 struct AlertHistory {
@@ -78,8 +80,8 @@ struct AlertHistory {
 
 }  // namespace
 
-std::string alerts_json(alerts::Overview overview, std::optional<uint64_t> dismissed) {
-  return dump(json_of(AlertsListing{std::move(overview), dismissed}));
+std::string alerts_json(alerts::Overview overview, std::optional<uint64_t> dismissed, bool is_limited) {
+  return dump(json_of(AlertsListing{std::move(overview), dismissed, is_limited}));
 }
 std::string alert_history_json(std::vector<alerts::Change> changes) {
   return dump(json_of(AlertHistory{std::move(changes)}));

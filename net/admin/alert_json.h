@@ -11,7 +11,7 @@
 
 namespace ringlet::http {
 
-std::string alerts_json(alerts::Overview overview, std::optional<uint64_t> dismissed = {});
+std::string alerts_json(alerts::Overview overview, std::optional<uint64_t> dismissed = {}, bool is_limited = false);
 std::string alert_history_json(std::vector<alerts::Change> changes);
 std::string attempt_json(const alerts::Attempt& attempt);
 

@@ -2,11 +2,14 @@
 #include "net/admin/alert_requests.h"
 
 #include <algorithm>
+#include <set>
+#include <string_view>
 
 #include "core/base/utf8.h"
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
 #include "core/features/alerts/edits.h"
+#include "core/features/alerts/history.h"
 #include "core/features/alerts/own_alerts.h"
 #include "core/features/alerts/table_pass.h"
 #include "core/features/fleet/sites/site_list.h"
@@ -82,21 +85,22 @@ bool may_see_rule(const Schema& schema, const Identity& who, const alerts::Rule&
          need(schema, who, Permission::select, table_resource(rule.keyspace, rule.table));
 }
 
-// Removes what the caller may not see, also from `changes`. A rule's history may be of another table from before it was replaced.
-void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview,
-                 std::vector<alerts::Change>& changes) {
+bool is_about_sites(const alerts::Change& change) {
+  return alerts::tags_of(change.series)["finding"].starts_with("sites_");
+}
+
+// Removes what the caller may not see.
+void hide_alerts(const Schema& schema, const Identity& who, alerts::Overview& overview) {
   if (is_superuser(schema, who.role)) return;
   std::erase_if(overview.rules,
                 [&](const alerts::RuleStatus& status) { return !may_see_rule(schema, who, status.rule); });
   const bool sees_sites = fleet::may_see_sites(schema, who);
   for (alerts::RuleStatus& status : overview.rules)
     if (!sees_sites && status.rule.kind == alerts::RuleKind::health) status.rule.mutes.clear();
-  const bool is_history = &changes != &overview.firing;
-  std::erase_if(changes, [&](const alerts::Change& change) {
-    if (!sees_sites && alerts::tags_of(change.series)["finding"].starts_with("sites_")) return true;
-    return std::ranges::none_of(overview.rules, [&](const alerts::RuleStatus& status) {
-      return status.rule.name == change.rule && (!is_history || change.time_ms >= status.rule.created_ms);
-    });
+  std::set<std::string_view> names;
+  for (const alerts::RuleStatus& status : overview.rules) names.insert(status.rule.name);
+  std::erase_if(overview.firing, [&](const alerts::Change& change) {
+    return !names.contains(change.rule) || (!sees_sites && is_about_sites(change));
   });
   for (alerts::DestinationStatus& destination : overview.destinations) destination.hide_details();
 }
@@ -120,7 +124,7 @@ Task<Result<std::string>> limited_alerts(Node& node, AlertAction action, const C
   if (action != AlertAction::list) co_return refuse_limited(who);
   auto& service = node.service<alerts::Alerts>();
   const alerts::Overview all = co_await service.overview();
-  co_return alerts_json(alerts::own_overview(service, all, limit, may_read), std::nullopt);
+  co_return alerts_json(alerts::own_overview(service, all, limit, may_read), std::nullopt, true);
 }
 
 Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries& entries, AlertAction action,
@@ -140,9 +144,19 @@ Result<Task<Status>> alert_change(alerts::Alerts& service, const CatalogEntries&
 Task<Result<std::string>> alert_history(Node& node, const Call& call, const Identity& who) {
   auto& service = node.service<alerts::Alerts>();
   const size_t limit = count_of(call.query, "limit").value_or(kAlertHistoryDefault);
-  CO_TRY(auto changes, co_await service.history(string_of(call.query, "rule"), static_cast<uint32_t>(limit)));
-  alerts::Overview overview = service.local_overview();
-  hide_alerts(*node.catalog().schema(), who, overview, changes);
+  const std::string name = string_of(call.query, "rule");
+  const SchemaRef schema = node.catalog().schema();
+  if (is_superuser(*schema, who.role)) {
+    CO_TRY(auto all, co_await service.history(name, static_cast<uint32_t>(limit)));
+    co_return alert_history_json(std::move(all));
+  }
+  std::vector<alerts::Rule> rules = alerts::rules_in(*node.catalog().entries());
+  std::erase_if(rules, [&](const alerts::Rule& rule) {
+    return (!name.empty() && rule.name != name) || !may_see_rule(*schema, who, rule);
+  });
+  const bool sees_sites = fleet::may_see_sites(*schema, who);
+  const auto is_shown = [sees_sites](const alerts::Change& change) { return sees_sites || !is_about_sites(change); };
+  CO_TRY(auto changes, co_await alerts::read_history_where(node, std::move(rules), limit, is_shown));
   co_return alert_history_json(std::move(changes));
 }
 
@@ -165,7 +179,7 @@ Task<Result<std::string>> act_on_alerts(Node& node, AlertAction action, const Ca
     CO_TRY_STATUS(co_await std::move(change));
   }
   alerts::Overview overview = co_await service.overview();
-  hide_alerts(*node.catalog().schema(), who, overview, overview.firing);
+  hide_alerts(*node.catalog().schema(), who, overview);
   co_return alerts_json(std::move(overview), dismissed);
 }
 
@@ -227,7 +241,9 @@ void add_alert_requests(Routes& routes, Node& node) {
                    "`error` and the counts `series`, `pending`, `firing` and `skipped_rows`; `firing`, the newest "
                    "1,000 alerts in the "
                    "form of the history; and `destinations`, each with `name`, `format`, `paused`, the counts "
-                   "`waiting`, `delivered` and `dropped`, and for a superuser a masked `url` and `attempts`."));
+                   "`waiting`, `delivered` and `dropped`, and for a superuser a masked `url` and `attempts`. For a "
+                   "limited login, `limited` is true, and the destinations, `to`, `series`, `pending` and "
+                   "`skipped_rows` are withheld."));
   add(AlertAction::history,
       RouteSpec("GET", "/api/v1/alerts/history", Need::login, "Lists changes of state, newest first.")
           .parameter("rule", field::string, "Default: all rules.")

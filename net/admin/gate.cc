@@ -12,6 +12,7 @@
 #include "core/catalog/logins/logins.h"
 #include "core/membership/ring_keeper.h"
 #include "core/node/node.h"
+#include "core/query/limited_access.h"
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/transport/peer_host.h"
@@ -93,6 +94,7 @@ Task<Judged> Gate::let_in(const Request& request, Need need) {
   if (who && need == Need::administrator && !is_superuser(*schema, who->role))
     co_return std::unexpected(refuse(403, who->name + " is not an administrator, and this request requires one"));
   if (who && (need == Need::listing_sites || need == Need::muting_alerts)) {
+    if (is_limited(*schema, who->role)) co_return std::unexpected(refuse(refuse_limited(*who).error()));
     const HelpDeskTask& task = need == Need::listing_sites ? kListingSites : kMutingAlerts;
     if (!task.is_open_to(*schema, who->role))
       co_return std::unexpected(refuse(

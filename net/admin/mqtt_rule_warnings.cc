@@ -2,11 +2,13 @@
 #include "net/admin/mqtt_rule_warnings.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "core/base/ascii.h"
 #include "core/features/alerts/settings.h"
 #include "core/features/ingest/mqtt/lost_topics.h"
+#include "core/features/ingest/mqtt/overlapping_rules.h"
 #include "core/features/ingest/mqtt/twin_names.h"
 #include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/ingest/sources/source.h"
@@ -31,11 +33,12 @@ std::string names_in_words(const std::vector<std::string>& names) {
 // The other rules are taken as they are afterwards, because a setup file may add the wider rule together with the narrower one.
 std::vector<ingest::LostTopics> topics_lost_to(const CatalogState& before, const CatalogState& after,
                                                const ingest::MqttRule& rule) {
-  CatalogEntries without_change = *after.entries;
+  const CatalogEntries rivals = ingest::entries_overlapping(*after.entries, rule.filter);
+  CatalogEntries without_change = rivals;
   const std::string name = ingest::entry_of(rule).name;
   without_change.erase(name);
   if (const auto former = before.entries->find(name); former != before.entries->end()) without_change.insert(*former);
-  return ingest::lost_topics(ingest::rules_in(without_change), ingest::rules_in(*after.entries), rule.filter);
+  return ingest::lost_topics(ingest::rules_in(without_change), ingest::rules_in(rivals), rule.filter);
 }
 
 std::string loss_of(const ingest::MqttRule& loser, const std::string& topics) {
@@ -74,13 +77,14 @@ std::string loss_in_words(const CatalogState& state, const ingest::MqttRule& rul
 }
 
 // Empty if nothing reads the table, or if another rule fills it with these topics.
-std::string rule_removal_in_words(const CatalogState& after, const ingest::MqttRule& removed) {
-  const std::vector<std::string> readers = readers_of_table(after, removed.keyspace, removed.table);
+std::string rule_removal_in_words(const CatalogState& after, const ingest::MqttRule& removed,
+                                  const std::vector<std::string>& readers) {
   if (readers.empty()) return "";
-  CatalogEntries with_rule = *after.entries;
+  const CatalogEntries rivals = ingest::entries_overlapping(*after.entries, removed.filter);
+  CatalogEntries with_rule = rivals;
   with_rule.emplace(ingest::entry_of(removed).name, ingest::encode_rule(removed));
   for (const ingest::LostTopics& loss :
-       ingest::lost_topics(ingest::rules_in(with_rule), ingest::rules_in(*after.entries), removed.filter))
+       ingest::lost_topics(ingest::rules_in(with_rule), ingest::rules_in(rivals), removed.filter))
     if (loss.loser.filter == removed.filter)
       return loss_of(removed, loss.topics) + effect_on(readers, "If you need them, add the rule again");
   return "";
@@ -106,7 +110,7 @@ std::string unfilled_keys_in_words(const CatalogState& before, const CatalogStat
   std::vector<std::string> names = ingest::keys_left_to_payload(rule, table);
   const auto former = ingest::find_rule(*before.entries, rule.filter);
   if (former && former->target() == rule.target() && ingest::keys_left_to_payload(*former, table) == names) return "";
-  if (rule.format == ingest::PayloadFormat::line) {  // whose tags usually fill the key
+  if (rule.format == ingest::PayloadFormat::line && !names.empty()) {  // whose tags usually fill the key
     const std::vector<ingest::MqttRule> rules = ingest::rules_in(*after.entries);
     std::erase_if(names, [&rules](const std::string& name) {
       return std::ranges::count(rules, name, &ingest::MqttRule::source_column) == 0;
@@ -163,8 +167,13 @@ std::vector<std::string> mqtt_rule_warnings(const CatalogState& before, const Ca
 
 std::vector<std::string> mqtt_removal_warnings(const CatalogState& before, const CatalogState& after) {
   std::vector<std::string> warnings;
-  for (const ingest::MqttRule& rule : ingest::rules_in(*before.entries))
-    if (!ingest::find_rule(*after.entries, rule.filter)) warnings.push_back(rule_removal_in_words(after, rule));
+  std::map<std::string, std::vector<std::string>> readers;  // by target
+  for (const ingest::MqttRule& rule : ingest::rules_in(*before.entries)) {
+    if (ingest::find_rule(*after.entries, rule.filter)) continue;
+    const auto [found, is_new] = readers.try_emplace(rule.target());
+    if (is_new) found->second = readers_of_table(after, rule.keyspace, rule.table);
+    warnings.push_back(rule_removal_in_words(after, rule, found->second));
+  }
   for (const ingest::MqttSource& source : ingest::sources_in(*before.entries)) {
     if (ingest::find_source(*after.entries, source.name)) continue;
     for (const ingest::MqttRule& rule : ingest::rules_in(*after.entries))

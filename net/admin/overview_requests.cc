@@ -9,6 +9,7 @@
 #include "core/features/overview/board.h"
 #include "core/features/overview/display_links.h"
 #include "core/node/node.h"
+#include "core/query/limit_warnings.h"
 #include "net/admin/answers.h"
 #include "net/admin/overview_json.h"
 #include "net/admin/rules/put.h"
@@ -24,7 +25,8 @@ constexpr Field kDisplayLinkMembers[] = {{"name", field::string.required()},
                                          {"only", field::string.list().required()}};
 constexpr Shape kDisplayLinkShape{"DisplayLink", kDisplayLinkMembers};
 constexpr Field kDisplayLinksMembers[] = {{"links", field::object(kDisplayLinkShape).list().required()},
-                                          {"token", field::string}};
+                                          {"token", field::string},
+                                          {"warnings", field::string.list()}};
 constexpr Shape kDisplayLinksShape{"DisplayLinks", kDisplayLinksMembers};
 
 struct ListedTile {
@@ -103,7 +105,7 @@ Task<Response> act_on_tiles(Node& node, const Call& call, RoleId role) {
   for (const overview::Tile& tile : overview::tiles_in(*catalog.entries())) {
     if (!overview::may_see(*catalog.schema(), role, tile)) continue;
     const auto reads = overview::plan_reads(tile, *catalog.schema());
-    listing.tiles.push_back({tile, reads ? "" : reads.error().detail});
+    listing.tiles.push_back({reads ? reads->tile : tile, reads ? "" : reads.error().detail});
   }
   co_return Response{.body = dump(json_of(listing))};
 }
@@ -130,7 +132,11 @@ Task<Response> act_on_display_links(Node& node, const Call& call, RoleId /*role*
     one["created_ms"] = link.created.raw / 1000;
     one["only"] = link.only.pairs();
   }
-  if (creates) json["token"] = secret;
+  if (creates) {
+    json["token"] = secret;
+    json["warnings"] =
+        limit_warnings(*catalog.schema(), limit_of_pairs(strings_of(call.body, "only")).value_or(TagLimit{}));
+  }
   co_return Response{.body = dump(json)};
 }
 
@@ -211,7 +217,8 @@ void add_overview_requests(Routes& routes, Node& node) {
           .field("only", field::string.list(),
                  "[Limits the link](security.md#keep-customers-apart) to these tag values, each as `TAG=VALUE`. "
                  "Default: all series.")
-          .returns("The same as GET, and `token`, which cannot be shown again. The link is `/#/display/TOKEN`."));
+          .returns("The same as GET, `warnings` about the limit, and `token`, which cannot be shown again. The link is "
+                   "`/#/display/TOKEN`."));
   add(show_display, RouteSpec("POST", "/api/v1/overview/display", Need::nothing, "Returns what a display link shows.")
                         .field("token", field::string.required(), "The link's secret.")
                         .example(R"({"token": "TOKEN"})")

@@ -3,7 +3,9 @@
 #include "core/features/alerts/alerts.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
+#include <ranges>
 #include <string_view>
 
 #include "core/catalog/catalog_retry.h"
@@ -20,6 +22,7 @@
 #include "core/features/origins/disk_watch.h"
 #include "core/features/origins/origin_watch.h"
 #include "core/features/rollup/rollup_definition.h"
+#include "core/features/uplink/records.h"
 #include "core/node/upkeep/cache_loan.h"
 #include "core/replication/rules/consistency.h"
 #include "core/replication/rules/node_info.h"
@@ -32,6 +35,18 @@ constexpr Duration kStoreWait = seconds(2), kStoreRetry = seconds(10), kReleaseE
 constexpr Duration kLateRowsEvery = seconds(3), kChooseTablesEvery = seconds(30);
 constexpr int64_t kWindowWaitMillisMax = 300'000;
 constexpr size_t kFindingsMax = 50'000, kListedMax = 1000;
+
+// Decoding a thousand rules for each new tile or display link would cost more than the change itself. An uplink gives the site its name.
+bool concerns_alerts(const CatalogEntries& before, const CatalogEntries& after) {
+  const auto under = [](const CatalogEntries& entries, std::string_view prefix) {
+    return std::ranges::subrange(entries.lower_bound(prefix), entries.end()) |
+           std::views::take_while([prefix](const auto& entry) { return entry.first.starts_with(prefix); });
+  };
+  const std::array<std::string_view, 3> prefixes{kRulePrefix, kDestinationPrefix, kUplinkEntryPrefix};
+  return &before != &after && std::ranges::any_of(prefixes, [&](std::string_view prefix) {
+    return !std::ranges::equal(under(before, prefix), under(after, prefix));
+  });
+}
 
 class AlertService final : public Alerts {
  public:
@@ -65,7 +80,7 @@ class AlertService final : public Alerts {
   }
 
   Task<void> on_catalog_change(const CatalogState& before, const CatalogState& after) override {
-    if (before.entries != after.entries || before.format != after.format) configure();
+    if (before.format != after.format || concerns_alerts(*before.entries, *after.entries)) configure();
     if (is_active()) recording_.wake();
     co_return;
   }

@@ -13,9 +13,11 @@ std::string destination_entry(const std::string& name) { return std::string(kDes
 std::string rule_entry(const std::string& name) { return std::string(kRulePrefix) + name; }
 
 Status check_unused(const CatalogEntries& entries, const std::string& destination) {
-  for (const Rule& rule : rules_in(entries))
-    if (std::ranges::count(rule.to, destination) > 0)
-      return invalid("the rule " + rule.name + " sends to " + destination + ": remove or replace that rule first");
+  for (auto it = entries.lower_bound(kRulePrefix); it != entries.end() && it->first.starts_with(kRulePrefix); ++it) {
+    if (!it->second.contains(destination)) continue;  // a setup file may remove a thousand destinations
+    if (const auto rule = decode_rule(it->second); rule && std::ranges::count(rule->to, destination) > 0)
+      return invalid("the rule " + rule->name + " sends to " + destination + ": remove or replace that rule first");
+  }
   return {};
 }
 
@@ -40,6 +42,7 @@ bool has_same_settings(Rule stored, Rule added) {
     rule->id = 0;
     rule->created_ms = rule->muted_from_ms = rule->muted_until_ms = 0;
     rule->mutes.clear();
+    rule->on_table_since_ms.reset();
     std::ranges::sort(rule->to);
   }
   return encode(added) == encode(stored);
@@ -94,7 +97,13 @@ Result<SetEntry> plan_rule(const CatalogEntries& entries, Rule rule, bool replac
     if (destination.format == Format::heartbeat) return invalid(name + " is a heartbeat, which takes no messages");
     if (std::ranges::count(rule.to, name) > 1) return invalid("the destination " + name + " is named twice");
   }
+  rule.on_table_since_ms.reset();
+  rule.had_other_tags = false;
   if (const auto former = find_rule(entries, rule.name); former && replaces) {
+    if (room.active >= kKeptHistoryFormat && former->keyspace == rule.keyspace && former->table == rule.table) {
+      rule.on_table_since_ms = former->on_table_since_ms.value_or(former->created_ms);
+      rule.had_other_tags = former->had_other_tags || former->tags != rule.tags || former->tag_lists != rule.tag_lists;
+    }
     const auto subject = [](const Rule& of) {
       return std::tie(of.kind, of.keyspace, of.table, of.column, of.tags, of.tag_lists);
     };

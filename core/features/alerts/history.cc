@@ -2,6 +2,7 @@
 #include "core/features/alerts/history.h"
 
 #include "core/catalog/catalog.h"
+#include "core/features/alerts/edits.h"
 #include "core/node/own_tables.h"
 #include "core/replication/series/level_fallback.h"
 
@@ -24,7 +25,18 @@ Bytes word_bytes(uint64_t word) {
   return bytes;
 }
 
-Task<Result<std::vector<Bytes>>> start_insert(Node& node, const Change& change) {
+int64_t history_start_ms(const Rule& rule) { return rule.on_table_since_ms.value_or(rule.created_ms); }
+
+// A change that is written after its rule's name has passed to another table is dated back, so that it does not count for that table.
+std::optional<int64_t> former_rules_write_ms(const Node& node, const Change& change, uint64_t stamp) {
+  const auto rule = find_rule(*node.catalog().entries(), change.rule);
+  if (!rule) return std::nullopt;
+  const bool ends_former = !rule->on_table_since_ms && change.text.ends_with(kRuleEndedReason);
+  if (!ends_former && static_cast<int64_t>(stamp / 1000) >= history_start_ms(*rule)) return std::nullopt;
+  return history_start_ms(*rule) - 1;
+}
+
+Task<Result<std::vector<Bytes>>> start_insert(Node& node, const Change& change, uint64_t stamp) {
   std::vector<Bytes> values{change.rule,
                             word_bytes(static_cast<uint64_t>(change.time_ms)),
                             change.key,
@@ -33,14 +45,17 @@ Task<Result<std::vector<Bytes>>> start_insert(Node& node, const Change& change) 
                             change.text,
                             Bytes(1, change.is_muted ? 1 : 0)};
   if (change.value) values.push_back(word_bytes(std::bit_cast<uint64_t>(*change.value)));
+  const std::optional<int64_t> write_ms = former_rules_write_ms(node, change, stamp);
+  if (write_ms) values.push_back(word_bytes(static_cast<uint64_t>(*write_ms) * 1000));
   return run_as_node(node,
                      std::string("INSERT INTO ringlet_alerts.history (rule, time, key, series, state, text, muted") +
-                         (change.value ? ", value) VALUES (?, " : ") VALUES (") + "?, ?, ?, ?, ?, ?, ?)",
+                         (change.value ? ", value) VALUES (?, " : ") VALUES (") + "?, ?, ?, ?, ?, ?, ?)" +
+                         (write_ms ? " USING TIMESTAMP ?" : ""),
                      std::move(values), Consistency::one);
 }
 
-Task<void> insert(Node& node, ChangeRef change, Status& outcome) {
-  if (const auto done = co_await start_insert(node, *change); !done) outcome = fail(done.error());
+Task<void> insert(Node& node, ChangeRef change, uint64_t stamp, Status& outcome) {
+  if (const auto done = co_await start_insert(node, *change, stamp); !done) outcome = fail(done.error());
 }
 
 Task<Result<std::vector<Bytes>>> select(Node& node, std::string text, std::vector<Bytes> values,
@@ -89,7 +104,7 @@ Task<Status> write_history(Node& node, Ledger& ledger) {
     TaskGroup writes;
     for (const auto& [place, entry] : ledger.queue(kHistoryQueue).waiting) {
       places.push_back(place);
-      writes.spawn(insert(node, entry.change, outcome));
+      writes.spawn(insert(node, entry.change, place.first, outcome));
       if (places.size() == kRowsAtOnce) break;
     }
     co_await writes.join();
@@ -124,26 +139,30 @@ Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, siz
 // Many changes can have one time, so after each page the rest of its last time is read by key.
 Task<Result<std::vector<Change>>> read_history_where(Node& node, std::vector<Rule> rules, size_t limit,
                                                      std::function<bool(const Change&)> is_wanted) {
-  constexpr size_t kPageRows = 256;
+  constexpr size_t kPageRows = 256, kColumns = kSelectedColumns + 1;
   NewestChanges newest(limit);
   if (!has_table(node)) co_return newest.take();
   LevelFallback fallback;
   for (const Rule& rule : rules) {
     Change last{.time_ms = INT64_MAX};
     for (bool is_within_time = false, has_more = true; has_more;) {
-      const int64_t after_ms = std::max(newest.needed_after_ms(), rule.created_ms - 1);
+      const int64_t after_ms = newest.needed_after_ms();
       std::vector<Bytes> values{rule.name, word_bytes(static_cast<uint64_t>(last.time_ms)),
                                 is_within_time ? last.key : word_bytes(static_cast<uint64_t>(after_ms))};
       std::string text =
           std::string(
-              "SELECT time, key, series, state, text, muted, value FROM ringlet_alerts.history WHERE rule = ? AND ") +
+              "SELECT time, key, series, state, text, muted, value, WRITETIME(series) FROM ringlet_alerts.history "
+              "WHERE rule = ? AND ") +
           (is_within_time ? "time = ? AND key > ?" : "time < ? AND time > ?") + " LIMIT " + std::to_string(kPageRows);
       CO_TRY(const std::vector<Bytes> cells, co_await select(node, std::move(text), std::move(values), fallback));
-      for (size_t at = 0; at + kSelectedColumns <= cells.size(); at += kSelectedColumns) {
+      for (size_t at = 0; at + kColumns <= cells.size(); at += kColumns) {
         last = change_in(rule.name, std::span(cells).subspan(at));
+        const Bytes& written = cells[at + kSelectedColumns];
+        if (written.size() != sizeof(int64_t) || load_big<int64_t>(written.data()) / 1000 < history_start_ms(rule))
+          continue;
         if (is_wanted(last)) newest.add(last);
       }
-      const bool is_full = cells.size() == kPageRows * kSelectedColumns;
+      const bool is_full = cells.size() == kPageRows * kColumns;
       has_more = is_full || is_within_time;
       is_within_time = is_full;
       co_await Executor::current()->yield_if_due();

@@ -23,7 +23,8 @@ class NewestChanges {
 
 Task<Status> write_history(Node& node, Ledger& ledger);  // also creates the table
 Task<Result<std::vector<Change>>> read_history(Node& node, std::string rule, size_t limit);
-// The newest changes that are wanted, of these rules since they were last replaced.
+// The newest changes that are wanted, of these rules since they began to watch their present tables. A row does not name its table, so
+// its write time decides: the time of a change is that of its reading, which can be older than the rule.
 Task<Result<std::vector<Change>>> read_history_where(Node& node, std::vector<Rule> rules, size_t limit,
                                                      std::function<bool(const Change&)> is_wanted);
 

@@ -342,7 +342,7 @@ uint64_t Ledger::dismiss(const Rule& rule, const std::optional<std::string>& ser
 void Ledger::end_rule(Rule rule, int64_t now_ms) {
   rule.muted_until_ms = 0;  // there is no later chance to send the ends
   rule.mutes.clear();
-  dismiss(rule, std::nullopt, now_ms, {}, "the rule was removed or replaced");
+  dismiss(rule, std::nullopt, now_ms, {}, kRuleEndedReason);
   announce_due(rule, now_ms);
 }
 

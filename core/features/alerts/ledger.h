@@ -20,6 +20,8 @@
 
 namespace ringlet::alerts {
 
+inline constexpr const char* kRuleEndedReason = "the rule was removed or replaced";
+
 struct Now {
   Instant running;
   int64_t ms = 0;          // by the wall clock

@@ -19,12 +19,6 @@ TagLimit filter_of(const Rule& rule) {
   return filter;
 }
 
-bool may_concern(const TagLimit& limit, const Rule& rule, const MayReadTable& may_read) {
-  TagLimit both = filter_of(rule);
-  both.narrow(limit);
-  return rule.kind != RuleKind::health && !both.allows_nothing() && may_read(rule);
-}
-
 // Lists of values and mutes may name other series. What is left of them covers the own series that fire.
 Rule shown_rule(Rule rule, const TagLimit& limit, const std::vector<Tags>& firing) {
   rule.to.clear();
@@ -45,6 +39,17 @@ Rule shown_rule(Rule rule, const TagLimit& limit, const std::vector<Tags>& firin
 
 bool is_own_series(const TagLimit& limit, std::string_view series) { return limit.allows(tags_of(series)); }
 
+bool is_for_others(const TagLimit& limit, const Rule& rule) {
+  const auto is_excluded = [&rule](const auto& own) {
+    if (const auto one = rule.tags.find(own.first); one != rule.tags.end()) return !own.second.contains(one->second);
+    const auto list = rule.tag_lists.find(own.first);
+    return std::ranges::none_of(own.second, [&](const std::string& value) {
+      return list == rule.tag_lists.end() || list->second.contains(value);
+    });
+  };
+  return rule.kind == RuleKind::health || std::ranges::any_of(limit.tags, is_excluded);
+}
+
 bool is_own_rule(const TagLimit& limit, const Rule& rule) {
   const TagLimit filter = filter_of(rule);
   return rule.kind != RuleKind::health && (!filter.is_set() || filter.is_within(limit));
@@ -54,7 +59,7 @@ Overview own_overview(const Alerts& service, const Overview& all, const TagLimit
   Overview own;
   NewestChanges newest(kOwnFiringMax);
   for (const RuleStatus& status : all.rules) {
-    if (!may_concern(limit, status.rule, may_read)) continue;
+    if (is_for_others(limit, status.rule) || !may_read(status.rule)) continue;
     std::vector<Tags> firing;
     service.for_each_firing(status.rule, [&](const Change& alert) {
       Tags tags = tags_of(alert.series);
@@ -79,7 +84,7 @@ Task<Result<std::vector<Change>>> own_history(Node& node, std::string rule, size
                                               MayReadTable may_read) {
   std::vector<Rule> rules = rules_in(*node.catalog().entries());
   std::erase_if(rules, [&](const Rule& one) {
-    return (!rule.empty() && one.name != rule) || !may_concern(limit, one, may_read);
+    return (!rule.empty() && one.name != rule) || (is_for_others(limit, one) && !one.had_other_tags) || !may_read(one);
   });
   co_return co_await read_history_where(node, std::move(rules), count,
                                         [&limit](const Change& change) { return is_own_series(limit, change.series); });

@@ -16,7 +16,8 @@ namespace ringlet::alerts {
 using MayReadTable = std::function<bool(const Rule&)>;
 
 bool is_own_series(const TagLimit& limit, std::string_view series);
-bool is_own_rule(const TagLimit& limit, const Rule& rule);  // whether or not it fires
+bool is_own_rule(const TagLimit& limit, const Rule& rule);    // whether or not it fires
+bool is_for_others(const TagLimit& limit, const Rule& rule);  // its tags exclude every series of the limit
 
 Overview own_overview(const Alerts& service, const Overview& all, const TagLimit& limit, const MayReadTable& may_read);
 // Newest first. An empty name means all rules.

@@ -24,7 +24,8 @@ void limit_fields(Fields& f, double& limit, std::optional<double>& clear) {
 // A rule that release 0.3.0 understands keeps version 1, and one that release 0.4.0 understands keeps version 2.
 void rule_fields(Fields& f, Rule& r) {
   const uint8_t usual = format_needed_by(r) == kAlertsFormat ? 1 : 2;
-  const uint8_t version = f.version(format_needed_by(r) > kPlantRulesFormat ? 3 : usual, 1, 3);
+  const uint8_t needed = format_needed_by(r) > kPlantRulesFormat ? 3 : usual;
+  const uint8_t version = f.version(r.on_table_since_ms ? 4 : needed, 1, 4);
   const bool is_extended = version >= 2;
   const RuleKind last_kind = is_extended ? RuleKind::equals : RuleKind::health;
   f.choice(r.kind, version >= 3 ? RuleKind::not_equals : last_kind);
@@ -37,6 +38,11 @@ void rule_fields(Fields& f, Rule& r) {
     f.list(r.mutes, [&f](Mute& mute) { f(mute.tags, mute.from_ms, mute.until_ms); });
   }
   if (version >= 3) f(r.hours, r.time_zone);
+  if (version >= 4) {
+    int64_t since_ms = r.on_table_since_ms.value_or(0);
+    f(since_ms, r.had_other_tags);
+    if (f.is_reading()) r.on_table_since_ms = since_ms;
+  }
   f.require(check(r).has_value());
 }
 
@@ -137,6 +143,7 @@ Status check(const Rule& rule) {
 FormatVersion format_needed_by(const Rule& rule) {
   if (rule.kind == RuleKind::not_equals) return kNotEqualsFormat;
   if (!rule.hours.empty()) return kActiveHoursFormat;
+  if (rule.on_table_since_ms) return kKeptHistoryFormat;
   const bool is_extended = rule.kind > RuleKind::health || (rule.kind == RuleKind::silent && !rule.column.empty()) ||
                            !rule.tag_lists.empty() || rule.remind_ms != 0 || !rule.mutes.empty();
   return is_extended ? kPlantRulesFormat : kAlertsFormat;

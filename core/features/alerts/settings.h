@@ -9,7 +9,7 @@ namespace ringlet::alerts {
 inline constexpr std::string_view kRulePrefix = "alert/";
 inline constexpr size_t kRulesLeast = 500;            // the limit with any memory (core/catalog/entry_limits.h)
 inline constexpr FormatVersion kPlantRulesFormat{4};  // of all that release 0.3.0 lacks
-inline constexpr FormatVersion kActiveHoursFormat{5}, kNotEqualsFormat{5};
+inline constexpr FormatVersion kActiveHoursFormat{5}, kNotEqualsFormat{5}, kKeptHistoryFormat{5};
 
 using Tags = std::map<std::string, std::string>;
 
@@ -46,6 +46,9 @@ struct Rule {
   Id id = 0;
   int64_t created_ms = 0, muted_from_ms = 0, muted_until_ms = 0;
   std::vector<Mute> mutes{};  // of some of its series
+  // If it has replaced a rule on the same table: since when rules of its name have watched that table, and whether one had other tags.
+  std::optional<int64_t> on_table_since_ms{};
+  bool had_other_tags = false;
 
   bool has_limit() const { return kind != RuleKind::silent && kind != RuleKind::health; }  // or a band, or a text
   bool has_text() const { return kind == RuleKind::equals || kind == RuleKind::not_equals; }

@@ -1,12 +1,14 @@
-// A read holds its slot and a copy of its plan, so the catalog may change meanwhile.
+// A read holds its slot and its plan, so the catalog may change meanwhile.
 #include "core/features/overview/board.h"
 
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "core/base/checksum.h"
+#include "core/catalog/catalog.h"
 #include "core/features/alerts/alerts.h"
 #include "core/features/alerts/own_alerts.h"
 #include "core/features/overview/display_links.h"
@@ -19,6 +21,7 @@ namespace ringlet::overview {
 namespace {
 
 constexpr Duration kWaitMax = seconds(2), kOverdueAfter = seconds(30);
+constexpr size_t kLimitedBoardsLeast = 64, kLimitedReadsMax = 128, kMemoryPerBoardByte = 16;
 constexpr int64_t kRestPerCost = 100, kRestPerFurtherTile = 5;
 
 // Many tiles rest longer, so that together they take a fraction of one core.
@@ -46,24 +49,24 @@ class AlarmFinder {
         for (const uint64_t hash : member_hashes(plan, series)) chosen_.emplace_back(hash, subject_name(series));
   }
 
-  void take(const alerts::RuleStatus& status, const alerts::Change& alert, uint64_t hash) {
-    if (alert.series == alerts::kFailureSeries) return view_->failing_rules.push_back(status.rule.name);
+  void take(const alerts::Change& alert, uint64_t hash) {
+    if (alert.series == alerts::kFailureSeries) return view_->failing_rules.push_back(alert.rule);
     for (const auto& [member, subject] : chosen_)
-      if (member == hash) add(status, alert, subject);
+      if (member == hash) add(alert, subject);
     bool is_drawn = false;
     if (view_->latest)
       for (const Line& line : view_->latest->all) {
         if (!std::ranges::binary_search(line.members, hash)) continue;
-        add(status, alert, line.subject);
+        add(alert, line.subject);
         is_drawn = true;
       }
-    if (covers_table_ && !is_drawn) add(status, alert, "series not shown");
+    if (covers_table_ && !is_drawn) add(alert, "series not shown");
   }
 
  private:
-  void add(const alerts::RuleStatus& status, const alerts::Change& alert, const std::string& subject) {
-    if (view_->alarms.empty() || view_->alarms.back().rule != status.rule.name)
-      view_->alarms.push_back({status.rule.name, alert.since_ms, true});
+  void add(const alerts::Change& alert, const std::string& subject) {
+    if (view_->alarms.empty() || view_->alarms.back().rule != alert.rule)
+      view_->alarms.push_back({alert.rule, alert.since_ms, true});
     Alarm& alarm = view_->alarms.back();
     alarm.since_ms = std::min(alarm.since_ms, alert.since_ms);
     alarm.is_muted &= alert.is_muted;
@@ -75,24 +78,38 @@ class AlarmFinder {
   std::vector<std::pair<uint64_t, std::string>> chosen_;
 };
 
-void add_alarms(const alerts::Alerts& service, std::vector<TileView>& views, const std::vector<const TilePlan*>& plans,
-                const TagLimit& only) {
-  const alerts::Overview overview = service.local_overview();
+void add_alarms(const alerts::Alerts& service, const std::vector<alerts::Rule>& rules, std::vector<TileView>& views,
+                const std::vector<const TilePlan*>& plans, const TagLimit& only) {
   std::vector<std::optional<AlarmFinder>> of_tiles(views.size());
-  for (const alerts::RuleStatus& status : overview.rules) {
+  const auto finders_for = [&](const alerts::Rule& rule) {
     std::vector<AlarmFinder*> finders;
-    for (size_t i = 0; i < views.size() && status.firing > 0; ++i)
-      if (plans[i] != nullptr && watches(status.rule, *plans[i]))
+    for (size_t i = 0; i < views.size(); ++i)
+      if (plans[i] != nullptr && watches(rule, *plans[i]))
         finders.push_back(of_tiles[i] ? &*of_tiles[i] : &of_tiles[i].emplace(views[i], *plans[i]));
-    if (finders.empty()) continue;
-    service.for_each_firing(status.rule, [&](const alerts::Change& alert) {
-      if (only.is_set() && !(alert.series == alerts::kFailureSeries ? alerts::is_own_rule(only, status.rule)
+    return finders;
+  };
+  for (const alerts::Rule& rule : rules) {
+    if (alerts::is_for_others(only, rule)) continue;
+    std::optional<std::vector<AlarmFinder*>> finders;
+    service.for_each_firing(rule, [&](const alerts::Change& alert) {
+      if (!finders) finders = finders_for(rule);
+      if (finders->empty()) return;
+      if (only.is_set() && !(alert.series == alerts::kFailureSeries ? alerts::is_own_rule(only, rule)
                                                                     : alerts::is_own_series(only, alert.series)))
         return;
       const uint64_t hash = hash64(alert.series);
-      for (AlarmFinder* finder : finders) finder->take(status, alert, hash);
+      for (AlarmFinder* finder : *finders) finder->take(alert, hash);
     });
   }
+}
+
+size_t bytes_of_lines(const Lines& lines) {
+  size_t bytes = sizeof(Lines);
+  for (const Line& line : lines.all)
+    bytes += sizeof(Line) + line.subject.size() + (line.points.capacity() * sizeof(Point)) +
+             (line.members.capacity() * sizeof(uint64_t));
+  for (const std::string& warning : lines.warnings) bytes += warning.size();
+  return bytes;
 }
 
 void add_board(Node& node, const FeatureContext& /*context*/) { node.add_service(std::make_unique<Board>(node)); }
@@ -108,55 +125,115 @@ bool may_see(const Schema& schema, RoleId role, const Tile& tile) {
   return plan && is_own_tile(*plan, limit_of(schema, role));
 }
 
+struct Board::Layout {
+  // The places in `tiles` of those that a board shows.
+  std::set<size_t> places_for(const TagLimit& only) const {
+    std::set<size_t> places;
+    if (!only.is_set()) {
+      for (size_t i = 0; i < tiles.size(); ++i) places.insert(places.end(), i);
+      return places;
+    }
+    places.insert(without_values.begin(), without_values.end());
+    for (const auto& [tag, values] : only.tags)
+      for (const std::string& value : values)
+        if (const auto found = by_value.find(value); found != by_value.end())
+          places.insert(found->second.begin(), found->second.end());
+    std::erase_if(places, [&](size_t i) { return !is_own_tile(*tiles[i]->plan, only); });
+    return places;
+  }
+
+  SchemaRef schema;
+  CatalogEntriesRef entries;
+  std::vector<alerts::Rule> rules{};
+  std::vector<std::shared_ptr<const Planned>> tiles{};
+  std::map<std::string, std::vector<size_t>> by_value{};  // see values_named_by()
+  std::vector<size_t> without_values{};
+};
+
 Result<std::shared_ptr<Board>> Board::limited_to(const TagLimit& only) {
-  constexpr size_t kLimitedBoardsMax = 64;
-  if (!limited_.contains(only) && limited_.size() >= kLimitedBoardsMax) {
-    const auto use_of = [](const auto& one) {
-      return std::pair(one.second.use_count() > 1 || one.second->reads_.running() != 0, one.second->asked_at_);
-    };
+  if (!limited_.contains(only) && limited_reads_ >= kLimitedReadsMax)
+    return fail(Errc::overloaded, "the tiles of too many viewers are being read: try again in a few seconds");
+  std::shared_ptr<Board>& kept = limited_[only];
+  if (!kept) kept = std::make_shared<Board>(*this, only);
+  std::shared_ptr<Board> board = kept;
+  board->asked_at_ = node_.env().clock.now();
+  const auto use_of = [](const auto& one) {
+    return std::pair(one.second.use_count() > 1 || one.second->reads_.running() != 0, one.second->asked_at_);
+  };
+  while (limited_.size() > kLimitedBoardsLeast && limited_bytes_ > node_.info().memory_bytes / kMemoryPerBoardByte) {
     const auto idlest = std::ranges::min_element(limited_, {}, use_of);
-    if (use_of(*idlest).first)
-      return fail(Errc::overloaded, "the tiles of too many viewers are being read: try again in a few seconds");
+    if (use_of(*idlest).first) break;
+    limited_bytes_ -= idlest->second->bytes_;
     limited_.erase(idlest);
   }
-  std::shared_ptr<Board>& board = limited_[only];
-  if (!board) board = std::make_shared<Board>(node_, only);
-  board->asked_at_ = node_.env().clock.now();
-  board->is_stopping_ = is_stopping_.load();
   return board;
 }
 
-void Board::follow_catalog() {
-  if (schema_ == node_.catalog().schema() && entries_ == node_.catalog().entries()) return;
-  schema_ = node_.catalog().schema();
-  entries_ = node_.catalog().entries();
-  std::map<std::string, std::shared_ptr<Slot>> former;
-  for (const auto& slot : std::exchange(slots_, {})) former[slot->tile.name] = slot;
-  for (const Tile& tile : tiles_in(*entries_)) {
-    const Result<TilePlan> plan = plan_reads(tile, *schema_);
-    if (only_.is_set() && (!plan || !is_own_tile(*plan, only_))) continue;
-    const std::shared_ptr<Slot>& slot = former[tile.name];
-    const bool is_same = slot && slot->tile == tile && plan && slot->plan && slot->plan->table->id == plan->table->id;
-    slots_.push_back(is_same ? slot : std::make_shared<Slot>(tile, plan));
-    slots_.back()->plan = plan;
+void Board::count_bytes() {
+  if (&root_ == this) return;
+  size_t bytes = sizeof(Board) + (2 * only_.bytes());
+  for (const auto& slot : slots_) {
+    bytes += sizeof(Slot) + sizeof(Planned);  // an idle board keeps former plans alive
+    for (const Kept& kept : slot->parts) bytes += kept.lines ? bytes_of_lines(*kept.lines) : 0;
   }
+  root_.limited_bytes_ += bytes - std::exchange(bytes_, bytes);
+}
+
+const std::shared_ptr<const Board::Layout>& Board::current_layout() {
+  const Catalog& catalog = node_.catalog();
+  if (layout_ && layout_->schema == catalog.schema() && layout_->entries == catalog.entries()) return layout_;
+  auto layout = std::make_shared<Layout>(catalog.schema(), catalog.entries());
+  layout->rules = alerts::rules_in(*layout->entries);
+  for (const Tile& tile : tiles_in(*layout->entries)) {
+    const size_t place = layout->tiles.size();
+    layout->tiles.push_back(std::make_shared<const Planned>(tile, plan_reads(tile, *layout->schema)));
+    const Result<TilePlan>& plan = layout->tiles.back()->plan;
+    if (!plan) continue;
+    const std::set<std::string> values = values_named_by(*plan);
+    if (values.empty()) layout->without_values.push_back(place);
+    for (const std::string& value : values) layout->by_value[value].push_back(place);
+  }
+  layout_ = std::move(layout);
+  return layout_;
+}
+
+void Board::follow_catalog() {
+  const std::shared_ptr<const Layout> layout = root_.current_layout();
+  if (followed_.lock() == layout) return;
+  followed_ = layout;
+  std::map<std::string, std::shared_ptr<Slot>> former;
+  for (const auto& slot : std::exchange(slots_, {})) former[slot->planned->tile.name] = slot;
+  for (const size_t place : layout->places_for(only_)) {
+    const auto& [tile, plan] = *layout->tiles[place];
+    const std::shared_ptr<Slot>& slot = former[tile.name];
+    const bool is_same = slot && slot->planned->tile == tile && plan && slot->planned->plan &&
+                         slot->planned->plan->table->id == plan->table->id;
+    slots_.push_back(is_same ? slot : std::make_shared<Slot>());
+    slots_.back()->planned = layout->tiles[place];
+  }
+  count_bytes();
 }
 
 Task<void> Board::read_due(Part part) {
   const Clock& clock = node_.env().clock;
   const auto index = static_cast<size_t>(part);
   const auto slots = slots_;
+  const size_t limited = &root_ == this ? 0 : 1;
   is_reading_[index] = true;
+  root_.limited_reads_ += limited;
   for (const auto& slot : slots) {
     Kept& kept = slot->parts[index];
+    const std::shared_ptr<const Planned> planned = slot->planned;
+    const auto& [tile, plan] = *planned;
     const Instant began = clock.now();
-    if (is_stopping_ || !slot->plan || began < kept.due || (part == Part::windows && !slot->tile.is_chart)) continue;
-    const TilePlan plan = *slot->plan;
-    auto lines = co_await read_tile(node_, plan, part, is_stopping_, only_);
-    kept.due = clock.now() + rest_after(part, slot->tile, slots.size(), clock.now() - began, !lines);
+    if (root_.is_stopping_ || !plan || began < kept.due || (part == Part::windows && !tile.is_chart)) continue;
+    auto lines = co_await read_tile(node_, *plan, part, root_.is_stopping_, only_);
+    kept.due = clock.now() + rest_after(part, tile, slots.size(), clock.now() - began, !lines);
     kept.error = lines ? "" : lines.error().detail;
     if (lines) kept.lines = std::make_shared<const Lines>(*std::move(lines));
   }
+  count_bytes();
+  root_.limited_reads_ -= limited;
   is_reading_[index] = false;
   read_ended_.notify_all();
 }
@@ -164,32 +241,34 @@ Task<void> Board::read_due(Part part) {
 Task<void> Board::refresh() {
   follow_catalog();
   if (reads_.running() == 0) patience_ = node_.env().clock.now() + kWaitMax;
+  const bool may_read = &root_ == this || root_.limited_reads_ < kLimitedReadsMax;
   for (const Part part : {Part::latest, Part::windows})
-    if (!is_reading_[static_cast<size_t>(part)]) reads_.spawn(read_due(part));
+    if (may_read && !is_reading_[static_cast<size_t>(part)]) reads_.spawn(read_due(part));
   const Instant until = patience_;
   while ((is_reading_[0] || is_reading_[1]) && node_.env().clock.now() < until) co_await read_ended_.wait_until(until);
 }
 
 std::vector<TileView> Board::view(RoleId role) {
   follow_catalog();
+  const Layout& layout = *root_.layout_;
   std::vector<TileView> views;
   std::vector<const TilePlan*> plans;
-  if (!only_.is_within(limit_of(*schema_, role))) return views;  // its limit has changed while it waited
+  if (!only_.is_within(limit_of(*layout.schema, role))) return views;  // its limit has changed while it waited
   for (const auto& slot : slots_) {
-    if (!may_see(*schema_, role, slot->tile)) continue;
+    const auto& [tile, plan] = *slot->planned;
+    if (!may_see(*layout.schema, role, tile)) continue;
     const auto& [latest, windows] = slot->parts;
-    TileView& view = views.emplace_back(slot->tile, latest.lines, windows.lines);
-    view.error = !slot->plan ? slot->plan.error().detail : latest.error.empty() ? windows.error : latest.error;
+    TileView& view = views.emplace_back(tile, latest.lines, windows.lines);
+    view.error = !plan ? plan.error().detail : latest.error.empty() ? windows.error : latest.error;
     view.is_overdue = latest.lines && node_.env().clock.now() > latest.due + kOverdueAfter;
-    plans.push_back(slot->plan ? &*slot->plan : nullptr);
+    plans.push_back(plan ? &*plan : nullptr);
   }
-  add_alarms(node_.service<alerts::Alerts>(), views, plans, only_);
+  add_alarms(node_.service<alerts::Alerts>(), layout.rules, views, plans, only_);
   return views;
 }
 
 Task<void> Board::stop() {
   is_stopping_ = true;
-  for (const auto& [only, board] : limited_) board->is_stopping_ = true;
   co_return;
 }
 

@@ -2,12 +2,26 @@
 #include "core/features/overview/own_tiles.h"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "core/query/limited_access.h"
 #include "core/series/own_keys.h"
+#include "core/series/tag_filter.h"
+#include "core/series/tags.h"
 
 namespace ringlet::overview {
+
+std::set<std::string> values_named_by(const TilePlan& plan) {
+  std::set<std::string> values(plan.tile.groups.begin(), plan.tile.groups.end());
+  if (plan.tile.series.empty()) return values;
+  for (const auto& [column, value] : plan.chosen.front()) {
+    values.insert(series::text_of(*column->type, value));
+    if (column == series::tag_set_in_key(*plan.table))
+      for (auto& [tag, text] : series::parse_tag_set(value)) values.insert(std::move(text));
+  }
+  return values;
+}
 
 bool is_own_tile(const TilePlan& plan, const TagLimit& limit) {
   const auto own = series::OwnKeys::bind(*plan.table, limit);

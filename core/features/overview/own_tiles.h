@@ -4,10 +4,16 @@
 // A chart of a whole table names none, and shows each viewer their own series.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "core/data/tag_limit.h"
 #include "core/features/overview/tile_plan.h"
 
 namespace ringlet::overview {
+
+// A limit can own the tile only if it allows one of these values. None: the tile names no value.
+std::set<std::string> values_named_by(const TilePlan& plan);
 
 bool is_own_tile(const TilePlan& plan, const TagLimit& limit);
 

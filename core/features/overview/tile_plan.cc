@@ -2,9 +2,13 @@
 #include "core/features/overview/tile_plan.h"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
 
 #include "core/base/utf8.h"
 #include "core/data/text_value.h"
+#include "core/series/tag_filter.h"
+#include "core/series/tags.h"
 
 namespace ringlet::overview {
 namespace {
@@ -25,11 +29,48 @@ Status add_equality(Equalities& equalities, const Column* column, const std::str
   return {};
 }
 
+// Line protocol keeps all tags in one key column. A tile may name them one by one instead, as reports and alerts do.
+SeriesKey with_tag_set(const SeriesKey& given, const TilePlan& plan) {
+  const Column* const tag_set = series::tag_set_in_key(*plan.table);
+  if (tag_set == nullptr || given.contains(tag_set->name)) return given;
+  SeriesKey key;
+  std::map<std::string_view, std::string_view> tags;
+  for (const auto& [name, value] : given) {
+    const Column* column = plan.table->find(name);
+    if (column != nullptr && plan.description.is_key(*column)) {
+      key[name] = value;
+      continue;
+    }
+    if (column == nullptr || column->kind != ColumnKind::static_)
+      column = plan.table->find(name + std::string(series::kTagSuffix));
+    if (column != nullptr && column->kind == ColumnKind::static_) {
+      tags[series::name_in_tag_set(*column)] = value;
+    } else if (plan.description.is_rollup && plan.table->statics.empty()) {
+      tags[name] = value;
+    } else {
+      return given;
+    }
+  }
+  if (tags.empty()) return given;
+  std::string& text = key[tag_set->name];
+  const auto append = [&text](std::string_view part) {
+    for (const char c : part) text.append(std::string_view(",= ").contains(c) ? "\\" : "") += c;
+  };
+  for (const auto& [name, value] : tags) {
+    if (!text.empty()) text += ',';
+    append(name);
+    text += '=';
+    append(value);
+  }
+  return key;
+}
+
 Status choose_series(TilePlan& plan) {
   const series::Columns& key = plan.description.key;
   std::string names;
   for (const Column* column : key) names += (names.empty() ? "" : ", ") + printable(column->name);
-  for (const SeriesKey& given : plan.tile.series) {
+  for (SeriesKey& given : plan.tile.series) {
+    given = with_tag_set(given, plan);
     const auto is_given = [&given](const Column* column) { return given.contains(column->name); };
     if (given.size() != key.size() || !std::ranges::all_of(key, is_given))
       return invalid("the table's series have the key (" + names + "), but the tile has another: pin it again");

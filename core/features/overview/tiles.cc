@@ -2,6 +2,7 @@
 #include "core/features/overview/tiles.h"
 
 #include <algorithm>
+#include <functional>
 #include <ranges>
 #include <tuple>
 #include <utility>
@@ -27,13 +28,26 @@ size_t lines_of(const Tile& tile) {
   return tile.columns.size() * (chosen > 0 ? chosen : found);
 }
 
+// Faster than tiles_in(), because it neither checks, keeps nor sorts them.
+void visit_tiles(const CatalogEntries& entries, const std::function<void(const Tile&)>& visit) {
+  for (auto it = entries.lower_bound(kTilePrefix); it != entries.end() && it->first.starts_with(kTilePrefix); ++it)
+    if (const auto tile = decode_record<Tile>(it->second, tile_fields, "a tile")) visit(*tile);
+}
+
+uint64_t next_position(const CatalogEntries& entries) {
+  uint64_t last = 0;
+  visit_tiles(entries, [&last](const Tile& tile) { last = std::max(last, std::min(tile.position, kPositionMax)); });
+  return std::min(last + 10, kPositionMax);
+}
+
 // The node keeps the windows of every line, so beyond the first charts their lines count.
-Status check_chart_room(const std::vector<Tile>& others, const Tile& tile, const EntryRoom& room) {
+Status check_chart_room(const CatalogEntries& entries, const Tile& tile, const EntryRoom& room) {
   size_t charts = 0, lines = lines_of(tile);
-  for (const Tile& other : others) {
-    charts += other.is_chart ? 1 : 0;
-    lines += other.is_chart ? lines_of(other) : 0;
-  }
+  visit_tiles(entries, [&](const Tile& other) {
+    if (!other.is_chart || other.name == tile.name) return;
+    ++charts;
+    lines += lines_of(other);
+  });
   if (charts < kChartsLeast) return {};
   if (room.active < kGrowingLimitsFormat) return room.check(charts, kChartsLeast, "charts");
   return room.check(lines - 1, kChartsLeast * kLinesMax, "lines in all charts");
@@ -125,10 +139,7 @@ Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, 
   TRY_STATUS(require_format(active, kOverviewFormat, "a tile"));
   if (tile.is_total) TRY_STATUS(require_format(active, kTotalsFormat, "a tile with a total"));
   const auto former = find_tile(entries, tile.name);
-  std::vector<Tile> others = tiles_in(entries);
-  std::erase_if(others, [&tile](const Tile& other) { return other.name == tile.name; });
-  const uint64_t last = others.empty() ? 0 : others.back().position;
-  if (tile.position == 0) tile.position = former ? former->position : std::min(last + 10, kPositionMax);
+  if (tile.position == 0) tile.position = former ? former->position : next_position(entries);
   if (tile.label.empty()) tile.label = tile.name;
   TRY_STATUS(check_tile(tile));
   if (!zone_offset_at(tile.time_zone, 0))
@@ -136,9 +147,9 @@ Result<SetEntry> plan_tile(const CatalogEntries& entries, FormatVersion active, 
   if (former && !replaces && *former != tile)
     return fail(Errc::exists, "a different tile named " + tile.name + " exists: replace it, or choose another name");
   const EntryRoom room{active, memory_bytes};
-  if (!former) TRY_STATUS(room.check(others.size(), kTilesLeast, "tiles"));
+  if (!former) TRY_STATUS(room.check(count_under(entries, kTilePrefix), kTilesLeast, "tiles"));
   if (tile.is_chart && (!former || !former->is_chart || lines_of(tile) > lines_of(*former)))
-    TRY_STATUS(check_chart_room(others, tile, room));
+    TRY_STATUS(check_chart_room(entries, tile, room));
   return SetEntry{kTilePrefix + tile.name, encode_tile(tile)};
 }
 

@@ -3,6 +3,7 @@
 
 #include "core/base/limits.h"
 #include "core/query/ddl/role_plans.h"
+#include "core/query/limit_warnings.h"
 
 namespace ringlet {
 namespace {
@@ -74,9 +75,14 @@ Status check_options(const cql::RoleOptions& options, const RolePlanning& p) {
   return {};
 }
 
-void warn_of_limits(const Access& access, const Role& changed, RolePlan& plan) {
+TagLimit limit_after(const Access& access, const Role& changed) {
   TagLimit limit = changed.only;
   for (const RoleId held : changed.member_of) limit.narrow(access.limit_of(held));
+  return limit;
+}
+
+void warn_of_limits(const Access& access, const Role& changed, RolePlan& plan) {
+  const TagLimit limit = limit_after(access, changed);
   if (limit.allows_nothing())
     plan.warnings.push_back(changed.name +
                             " can read no series, because the limits of all its roles apply, and they have no "
@@ -123,7 +129,7 @@ Result<RolePlan> plan_role_statement(const cql::CreateRole& create, const RolePl
     return invalid(
         "authentication is off on this node: the first role turns it on and must be an administrator, as in CREATE "
         "ROLE name WITH SUPERUSER = true AND LOGIN = true AND PASSWORD = '...'");
-  RolePlan plan;
+  RolePlan plan{{}, limit_warnings(p.schema, put.role.only)};
   plan.changes.push_back(std::move(put));
   const std::string resource = role_resource(create.name);
   if (access.find(p.who.role) != nullptr)
@@ -166,7 +172,10 @@ Result<RolePlan> plan_role_statement(const cql::AlterRole& alter, const RolePlan
   take_options(o, p, put.role);
   TRY_STATUS(take_limit(o, p, put.role));
   RolePlan plan;
-  if (o.options) warn_of_limits(access, put.role, plan);
+  if (o.options) {
+    plan.warnings = limit_warnings(p.schema, put.role.only);
+    warn_of_limits(access, put.role, plan);
+  }
   plan.changes.push_back(std::move(put));
   TRY_STATUS(check_last_administrator(access, plan.changes));
   return plan;
@@ -231,6 +240,13 @@ Result<RolePlan> plan_role_statement(const cql::RevokeRole& revoke, const RolePl
   if (put.role.member_of.erase(roles.given->id) == 0)
     return invalid(revoke.from + " is not a member of " + revoke.role);
   RolePlan plan;
+  const TagLimit before = p.schema.access->limit_of(roles.holder->id), after = limit_after(*p.schema.access, put.role);
+  if (after != before)
+    plan.warnings.push_back(
+        revoke.from +
+        (after.is_set() ? " is now limited only to " + after.text() : " is no longer limited to tag values") +
+        ", because it had the limit " + p.schema.access->limit_of(roles.given->id).text() + " from " + revoke.role +
+        ": if its permissions should not reach other series, limit it with `ringlet role set --only`");
   plan.changes.push_back(std::move(put));
   TRY_STATUS(check_last_administrator(*p.schema.access, plan.changes));
   return plan;

@@ -95,8 +95,8 @@ class ReportRun {
     if (done) append_warnings();
     if (done) co_return std::move(response_);
     if (done.error().code == Errc::unavailable)
-      done.error().detail +=
-          ": start the nodes that are down, or use `ringlet report --consistency one`, which may miss readings";
+      done.error().detail += std::string(limit_.is_set() ? ": try again later" : ": start the nodes that are down") +
+                             ", or use `ringlet report --consistency one`, which may miss readings";
     if (!has_sent_) co_return refuse(done.error());
     std::string reason = printable(done.error().detail);
     std::erase_if(reason,
@@ -152,13 +152,14 @@ class ReportRun {
 
   Status check_origins(const TableOrigins* origins, const ReportPlan& plan, TimeSpan period) {
     if (origins == nullptr) return {};
+    const auto shown = [this](std::string text) { return limit_.is_set() ? for_limited_login(std::move(text)) : text; };
     if (!requires_complete()) {
-      const std::string warning = origins->warning(period, sites_without_series(plan, report_selection(body_)));
+      const std::string warning = shown(origins->warning(period, sites_without_series(plan, report_selection(body_))));
       if (!warning.empty()) warnings_.add({&warning, 1});
       return {};
     }
     const std::string missing = origins->missing_proof(period, sites_of_report(plan, report_selection(body_)));
-    return missing.empty() ? Status{} : fail(Errc::busy, kReportUnproven + missing);
+    return missing.empty() ? Status{} : fail(Errc::busy, kReportUnproven + shown(missing));
   }
 
   // A bill needs no proof that rows have gone (RemovedRows): a period that begins before the kept writes is in doubt, also under a TTL.

@@ -15,6 +15,7 @@
 #include "core/data/identifier.h"
 #include "core/query/ddl/describe.h"
 #include "core/query/ddl/role_plans.h"
+#include "core/query/limit_warnings.h"
 #include "core/query/system/system_tables.h"
 #include "net/admin/json_body.h"
 
@@ -216,8 +217,11 @@ class AccessPlanner {
     cql::RoleOptions options{.login = has_flag(body, "login", name), .superuser = has_flag(body, "superuser", name)};
     if (password && (role == nullptr || replaces_password(*role, hash))) options.hashed_password = hash;
     TRY(const TagLimit limit, planned_limit(body, name, role));
-    if (limit != (role != nullptr ? role->only : TagLimit{}))
+    if (limit != (role != nullptr ? role->only : TagLimit{})) {
       options.options = {{"only", {cql::Literal::Kind::string, limit.text()}}};
+      for (const std::string& warning : limit_warnings(planner_.draft.schema(), limit))
+        planner_.plan.notes.push_back(std::string("role ").append(name).append(": ").append(warning));
+    }
     if (role == nullptr) {
       if (!draft_.schema().access && !(password && *options.login && *options.superuser))
         return invalid(

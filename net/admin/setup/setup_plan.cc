@@ -2,9 +2,13 @@
 #include "net/admin/setup/setup_plan.h"
 
 #include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
 #include <ranges>
 #include <set>
 #include <utility>
+#include <variant>
 
 #include "core/base/json.h"
 #include "core/base/utf8.h"
@@ -64,10 +68,39 @@ Status check_rollup_sources(const SetupPlanner& planner, const Schema& before) {
   return {};
 }
 
-JsonBody rule_titled(const SetupKind& kind, const JsonBody& rules, const std::string& title) {
-  for (const JsonBody& rule : rules)
-    if (title_of(kind, rule) == title) return rule;
-  return {};
+using ListedRules = std::map<std::string, JsonBody>;  // by title
+
+ListedRules listed_by_title(const SetupKind& kind, const CatalogState& state) {
+  ListedRules rules;
+  for (JsonBody& rule : kind.list(state)) rules.try_emplace(title_of(kind, rule), std::move(rule));
+  return rules;
+}
+
+// The rule that a trial has put. If it has an entry, no other is decoded.
+JsonBody rule_put_by(const SetupKind& kind, const setup::Draft& trial, const std::string& title) {
+  const auto own = std::make_shared<CatalogEntries>();
+  for (const CatalogChange& change : trial.changes())
+    if (const auto* const set = std::get_if<SetEntry>(&change); set != nullptr && set->value)
+      (*own)[set->name] = *set->value;
+  CatalogState state = trial.state();
+  if (!kind.prefix.empty() && count_under(*own, kind.prefix) > 0) state.entries = own;
+  return std::move(listed_by_title(kind, state)[title]);
+}
+
+// Makes a trial's state equal to the draft's again, without copying the entries that it has not touched.
+Result<CatalogState> state_after_trial(setup::Draft trial, const setup::Draft& draft) {
+  std::vector<CatalogChange> corrections;
+  for (const CatalogChange& change : trial.changes()) {
+    const auto* const set = std::get_if<SetEntry>(&change);
+    if (set == nullptr) continue;
+    const auto found = draft.entries().find(set->name);
+    SetEntry kept{set->name, found == draft.entries().end() ? std::nullopt : std::optional(found->second)};
+    if (kept.value != set->value || !corrections.empty()) corrections.emplace_back(std::move(kept));
+  }
+  TRY_STATUS(trial.change_all(std::move(corrections)));
+  CatalogState state = draft.state();
+  state.entries = trial.state().entries;
+  return state;
 }
 
 std::vector<std::string> rule_differences(const SetupKind& kind, const JsonBody& before, const JsonBody& after) {
@@ -123,22 +156,21 @@ Status restore_rule_tables(SetupPlanner& planner, const std::string& title, cons
   return planner.draft.change_all(trial.changes());
 }
 
-// `rules` is the kind's list, which it keeps up to date.
-Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::string& title, JsonBody& rules) {
+// `before` is the listed rule of that title, or null. `trial` begins with the state of the planner's draft.
+Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::string& title, const JsonBody& before,
+                     setup::Draft& trial) {
   const SetupKind& kind = *item.kind;
-  const JsonBody before = rule_titled(kind, rules, title), stored = settings_of(kind, before);
+  const JsonBody stored = settings_of(kind, before);
   const auto body = std::make_shared<JsonBody>(*item.body);
   TRY(const std::string kept, fill_secrets(planner, item, stored, *body));
   planner.plan.rules.push_back({&item, body});
   planner.stated.insert(rule_fact(kind, before));
 
-  setup::Draft trial(planner.draft.state(), planner.draft.surroundings());
   const Status put = kind.put(trial, *body);
   if (!before.is_null() && *body == stored)  // it stays even if it can no longer be added
     return put ? restore_rule_tables(planner, title, trial) : Status{};
   if (!put) return fail(put.error());
-  JsonBody listed = kind.list(trial.state());
-  const JsonBody after = rule_titled(kind, listed, title), wanted = settings_of(kind, after);
+  const JsonBody after = rule_put_by(kind, trial, title), wanted = settings_of(kind, after);
   if (after.is_null())
     return invalid("the node would store it under another name: write it as `ringlet setup export` does");
   if (wanted == stored) return restore_rule_tables(planner, title, trial);
@@ -148,7 +180,6 @@ Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::st
                      " into the directory of secrets");
   const std::vector<std::string> new_tables = new_tables_in(planner, trial);
   TRY_STATUS(planner.draft.change_all(trial.changes()));
-  rules = std::move(listed);
   planner.plan.rules.back().is_changed = true;
   planner.stated.insert(rule_fact(kind, after));
   if (before.is_null()) {
@@ -166,12 +197,15 @@ Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::st
 }
 
 Status plan_rules_of(SetupPlanner& planner, const SetupKind& kind) {
-  JsonBody rules = kind.list(planner.draft.state());
+  ListedRules rules = listed_by_title(kind, planner.draft.state());
+  CatalogState for_trials = planner.draft.state();
   for (const SetupItem* item : planner.order.file.section(kind.section)) {
     const std::string title = title_of(kind, *item->body);
     TRY_STATUS(planner.declare(*item, title));
-    if (const Status planned = plan_one_rule(planner, *item, title, rules); !planned)
+    setup::Draft trial(std::move(for_trials), planner.draft.surroundings());
+    if (const Status planned = plan_one_rule(planner, *item, title, rules[title], trial); !planned)
       return item->error(title + ": " + hide_secrets(planned.error().detail, planner.order.secrets));
+    TRY(for_trials, state_after_trial(std::move(trial), planner.draft));
   }
   return {};
 }

@@ -58,8 +58,12 @@ test("A customer logs in, sees only their own readings and alerts, and downloads
     }
     same(await page.getByRole("navigation", { name: "Views" }).getByRole("link").allInnerTexts(), ["Overview", "Data", "Alerts"]);
     for (const shown of [wall, page]) await showsOnlyOwn(shown, "240");
+    await page.getByRole("main").getByRole("button", { name: "roofs" }).click();
+    await page.getByRole("button", { name: "Report…" }).waitFor();
+    await showsOnlyOwn(page, "miller");
     await goTo(page, "Alerts");
     await showsOnlyOwn(page, "1 alert is firing.");
+    same(/destination|0 series/i.exec(await page.getByRole("main").innerText()), null);
     await goTo(page, "Data", "Tables");
     await showsOnlyOwn(page, "solar.meter");
     await inspect(page, "customer-tables");

@@ -49,7 +49,10 @@ class Box:
                 process.kill()
 
     def command(self, *words: object) -> Outcome:
-        return ringlet(*words, "--host", self.address, "--http-port", self.ports[1], "--user", "admin", "--password-file", self.password)
+        return self.command_of("admin", *words)
+
+    def command_of(self, login: str, *words: object) -> Outcome:
+        return ringlet(*words, "--host", self.address, "--http-port", self.ports[1], "--user", login, "--password-file", self.password)
 
     def send(self, login: str, route: str, body: object = None) -> tuple[int, str]:
         """`login` is a role's name or a token."""
@@ -270,6 +273,110 @@ def long_history() -> None:
         rows = [[later + n // 600, f"{n:04}", "customer=miller" if n % 400 == 399 else "customer=chen"] for n in range(1200)]
         box.ok("POST /api/v1/query", {"text": "INSERT INTO ringlet_alerts.history (rule, time, key, series) VALUES ('high', ?, ?, ?)", "values_list": rows})
         assert [one["key"] for one in box.ok("GET /api/v1/alerts/history?limit=3", login="miller")["history"]] == ["0799", "1199", "0399"]
+
+
+@test
+def history_of_changed_rules() -> None:
+    """a login keeps its history while the rule stays on its table, and gets none from a table that the name watched before"""
+    with boxes() as (box,):
+        def values(login: str) -> list[float]:
+            return sorted(one["value"] for one in box.ok("GET /api/v1/alerts/history", login=login)["history"] if one["state"] == "firing")
+
+        def put(table: str, *fired: int, **more: object) -> None:
+            box.ok("POST /api/v1/alerts", {"name": "high", "kind": "above", "keyspace": "solar", "table": table, "column": "kwh", "limit": 0,
+                                           "every_seconds": 1, "replace": True} | more)
+            until("the history has the alerts", lambda: set(fired) <= set(values("admin")))
+
+        box.ok("POST /write?db=solar&precision=s", "".join(f"{series} kwh={kwh} {NOW - 60}\n" for kwh, series in enumerate(
+            ("costs,customer=miller,secret=1", "meter,customer=miller", "meter,customer=chen"), 1)))
+        for name, flags in (("miller", ("--only", "customer=miller")), ("staff", ())):
+            done(box.command("role", "add", name, "--new-password-file", box.password, *flags))
+            box.cql(f"GRANT SELECT ON solar.meter TO {name}")
+        put("costs", 1)
+        assert values("miller") == values("staff") == []
+        put("meter", 2, 3)
+        assert (values("miller"), values("staff")) == ([2], [2, 3])
+        assert "secret" not in box.send("miller", "GET /api/v1/alerts/history")[1] + box.send("staff", "GET /api/v1/alerts/history")[1]
+        done(box.command("alert", "set", "high", "--above", "0.5"))
+        assert (values("miller"), values("staff")) == ([2], [2, 3])
+        listed = done(box.command_of("miller", "alert", "list")).out
+        assert listed.replace("|", "").split()[:3] == ["rule", "condition", "firing"] and not any(word in listed for word in ("nobody", "destination", "no row")), listed
+        for limit in (10, 20):
+            put("meter", tags={"customer": "chen"}, limit=limit)
+            assert values("miller") == [2]
+        done(box.command("alert", "remove", "high"))
+        put("costs", limit=10)
+        done(box.command("alert", "remove", "high"))
+        put("meter", limit=10)
+        assert values("miller") == []
+
+
+@test
+def mistaken_limits() -> None:
+    """a limit can be given as it is listed, and a misspelled or lifted one gets a warning"""
+    with boxes() as (box,):
+        box.ok("POST /write?db=solar", "meter,customer=miller kwh=1\nmeter,customer=mill kwh=1\nmeter,customer=a\\,b kwh=1")
+        box.add_customer()
+        for only, count in (("customer=miller,customer=mill", "2"), ("customer=a\\,b", "1")):
+            assert not done(box.command("role", "set", "miller", "--only", only)).err
+            assert box.cql("SELECT count(*) FROM solar.meter", "miller")["rows"] == [[count]]
+            assert only.replace("miller,customer=mill", "mill,customer=miller") in done(box.command("role", "list")).out
+        for noun in ("role", "display"):
+            assert "no table has the tag custmer" in done(box.command(noun, "add", "typo", "--only", "custmer=miller")).err
+            for only in ("", "customer=a,b"):
+                assert box.command(noun, "add", "wrong", "--only", only).code != 0
+        assert "one value" in box.ok("POST /api/v1/overview/links", {"name": "pair", "only": ["customer=a,customer=b"]})["warnings"][0]
+        (box.folder / "setup.toml").write_text('[[role]]\nname = "filed"\nonly = ["custmer=a"]\n')
+        outcome = done(box.command("setup", "apply", box.folder / "setup.toml"))
+        assert "no table has the tag custmer" in outcome.out + outcome.err
+        for text in ("CREATE ROLE kid", "CREATE ROLE plain", "GRANT miller TO kid", "GRANT plain TO kid"):
+            box.cql(text)
+        assert not box.cql("REVOKE plain FROM kid").get("warnings")
+        assert "kid is no longer limited" in box.cql("REVOKE miller FROM kid")["warnings"][0]
+        assert "limited to tag values" in box.send("miller", "POST /api/v1/alerts/mute", {"name": "high", "seconds": 1})[1]
+
+
+@test
+def many_displays() -> None:
+    """each link shows its own tiles, whatever characters name its series, and keeps its reads while many others are polled"""
+    with boxes() as (box,):
+        def tiles(link: str) -> Any:
+            return box.ok("POST /api/v1/overview/display", {"token": link.strip().removeprefix("/#/display/")})["tiles"]
+
+        names = ["a\\,b", "x\\=y", "Miller\\ Ltd", *(f"c{n}" for n in range(70))]
+        box.ok("POST /write?db=solar", "".join(f"meter,customer={name},device=d kwh={n}\n" for n, name in enumerate(names)))
+        for n, name in enumerate(names[:3]):
+            added = done(box.command("tile", "add", f"t{n}", "--table", "solar.meter", "--column", "kwh", "--series", f"device=d,customer={name}")).out
+            assert f"series=customer={name},device=d" in added and "cannot" not in added, added
+            link = done(box.command("display", "add", f"l{n}", "--only", f"customer={name}")).out
+            until("it is read", lambda: [(one["name"], [line["value"] for line in one["lines"]]) for one in tiles(link)] == [(f"t{n}", [n])])  # noqa: B023
+        assert "customer=a\\,b" in done(box.command("display", "list")).out
+        done(box.command("display", "remove", "l2"))
+        assert box.send("admin", "POST /api/v1/overview/display", {"token": link.strip().rpartition("/")[2]})[0] == 403
+        # The windows of a long chart rest for a minute, so a new reading in an old window shows whether they were kept.
+        done(box.command("tile", "add", "week", "--kind", "chart", "--table", "solar.meter", "--column", "kwh", "--range", "7d"))
+        links = [box.ok("POST /api/v1/overview/links", {"name": name, "only": [f"customer={name}"]})["token"] for name in names[3:]]
+        began = time.monotonic()
+        until("the first chart is read", lambda: not tiles(links[0])[0]["chart"]["loading"])
+        box.ok("POST /write?db=solar&precision=s", f"meter,customer=c0,device=d kwh=5 {NOW - 86400}")
+        assert all([one["name"] for one in tiles(link)] == ["week"] for link in links[1:])
+        assert len(tiles(links[0])[0]["lines"][0]["points"]) == 1 or time.monotonic() - began > 60
+
+
+@test
+def meter_warnings() -> None:
+    """a chart of a whole table has the warning about a doubtful meter, but not for another customer"""
+    with boxes() as (box,):
+        steps = {"miller": (5000, 5010, 5020, 5030, 5040, 5050), "chen": (5000, 5010, 5020, 3000, 3010, 3020)}
+        box.ok("POST /write?db=solar&precision=s", "".join(
+            f"meter,customer={name} kwh={kwh} {NOW - 3600 + 300 * n}\n" for name, values in steps.items() for n, kwh in enumerate(values)))
+        for name, more in (("all", {}), ("each", {"group_by": "customer"})):
+            box.ok("POST /api/v1/overview/tiles", {"name": name, "kind": "chart", "keyspace": "solar", "table": "meter", "columns": ["kwh"], "aggregate": "increase"} | more)
+        for only, warns in (([], True), (["customer=chen"], True), (["customer=miller"], False)):
+            link = {"token": box.ok("POST /api/v1/overview/links", {"name": f"l{len(str(only))}", "only": only})["token"]}
+            until("it is read", lambda: not any(one["chart"]["loading"] for one in box.ok("POST /api/v1/overview/display", link)["tiles"]))  # noqa: B023
+            for tile in box.ok("POST /api/v1/overview/display", link)["tiles"]:
+                assert ["increase" in warning for warning in tile["warnings"]] == [True] * warns, (only, tile)
 
 
 @test

@@ -9,6 +9,7 @@
 #include "core/features/rollup/rollup_progress.h"
 #include "core/features/uplink/backlog/debt.h"
 #include "core/peer/peer_envelope.h"
+#include "core/query/own_origins.h"
 #include "net/mqtt/queue_probe.h"
 
 namespace ringlet {
@@ -33,6 +34,17 @@ Instant origin_second(int64_t second) { return Instant{} + seconds(second); }
 }  // namespace
 
 TEST_SUITE("origins") {
+  TEST_CASE("a limited login gets the facts without commands for administrators") {
+    const TableOrigins table = table_fed_by(
+        {{.sites = {"north"}, .state = Origin::State::overdue, .through_ms = kOriginDec20, .lost = {kOriginDecember}}});
+    const std::string text = for_limited_login(table.warning(kOriginDecember, {}));
+    CHECK(text.contains("is overdue"));
+    CHECK(text.contains("has lost rows"));
+    CHECK(text.ends_with(" UTC. The operator can tell you more"));
+    CHECK_FALSE(text.contains("ringlet"));
+    CHECK_EQ(for_limited_login(""), "");
+  }
+
   TEST_CASE("a warning names the late site, and only for its series and for times that it has not delivered") {
     const TableOrigins table =
         table_fed_by({{.sites = {"north"}, .state = Origin::State::overdue, .through_ms = kOriginDec20},

@@ -7,6 +7,7 @@
 #include "core/base/utf8.h"
 #include "core/data/time_zone.h"
 #include "core/features/ingest/limits.h"
+#include "core/features/ingest/mqtt/overlapping_rules.h"
 #include "core/features/ingest/mqtt/topic_levels.h"
 #include "core/features/ingest/schema/conversion.h"
 #include "core/features/ingest/schema/names.h"
@@ -380,7 +381,7 @@ SetEntry entry_of(const MqttRule& rule) { return {std::string(kMqttEntryPrefix) 
 Status check_other_rules(const CatalogEntries& entries, const MqttRule& rule) {
   if (const auto stored = find_rule(entries, rule.filter); stored && stored->sources == rule.sources) return {};
   const std::string precedence = precedence_of(rule.filter);
-  for (const MqttRule& other : rules_in(entries)) {
+  for (const MqttRule& other : rules_in(entries_overlapping(entries, rule.filter))) {
     if (other.filter == rule.filter || !other.shares_source_with(rule)) continue;
     if (precedence_of(other.filter) == precedence) return already_matched_by(other.filter, rule);
     if (share_prefix(other.filter) != share_prefix(rule.filter) && filters_overlap(other.filter, rule.filter))

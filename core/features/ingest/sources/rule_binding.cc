@@ -35,6 +35,10 @@ Status check_binding(const CatalogEntries& before, const CatalogEntries& after, 
 
 Status check_fills_source_column(const CatalogEntries& before, const MqttRule& rule, const TableRef& table) {
   if (!table) return {};
+  const Layout layout(table);
+  const auto is_settled = [&](const Column& key) { return &key == layout.time || fills_column(rule, key.name); };
+  if (std::ranges::all_of(table->partition_key, is_settled) && std::ranges::all_of(table->clustering, is_settled))
+    return {};
   const MqttRule former = find_rule(before, rule.filter).value_or(MqttRule());
   for (const MqttRule& other : rules_in(before)) {
     const std::string& name = other.source_column;

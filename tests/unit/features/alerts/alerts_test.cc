@@ -306,6 +306,29 @@ TEST_SUITE("alerts") {
     CHECK(copy.alert(b.rule.id, "s=a").is_dormant());
   }
 
+  TEST_CASE("a replaced rule remembers since when it watches its table, from format version 5 on") {
+    Rule rule{.name = "hot", .keyspace = "k", .table = "t", .column = "v", .id = 5, .created_ms = 7};
+    CatalogEntries entries{{"alert/hot", encode(rule)}};
+    const auto replace = [&](FormatVersion active) {
+      rule.created_ms += 10;
+      entries["alert/hot"] = plan_rule(entries, rule, true, {active}).value().value.value();
+      return find_rule(entries, "hot").value();
+    };
+    CHECK_EQ(format_needed_by(replace(FormatVersion{4})), kAlertsFormat);
+    CHECK_FALSE(replace(FormatVersion{5}).had_other_tags);
+    rule.tags = {{"s", "a"}};
+    const Rule changed = replace(FormatVersion{5});
+    CHECK(changed.on_table_since_ms == 17);
+    CHECK(changed.had_other_tags);
+    CHECK_EQ(format_needed_by(changed), FormatVersion{5});
+    CHECK_EQ(to_hex(encode(changed)),
+             "04000503686f7400016b017401017301610176047761726e0100000000000000000000c0ea60e06d"
+             "dd004a0000010000000000000000000000000000002201");
+    CHECK(plan_rule(entries, rule, false, {FormatVersion{5}}));
+    rule.table = "other";
+    CHECK_FALSE(replace(FormatVersion{5}).on_table_since_ms);
+  }
+
   TEST_CASE("a text that differs is named in the message, and the rule keeps its bytes") {
     AlertBench b(Format::text);
     b.rule.kind = RuleKind::not_equals;
