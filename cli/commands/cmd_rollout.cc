@@ -107,9 +107,18 @@ int set_permission(const RolloutWork& work) {
                       print_hub_updates);
 }
 
+// A hub without trials would ignore the member, or call it unknown after the upload.
+Status check_hub_has_trials(const RolloutWork& work) {
+  TRY(const std::string routes, ask_admin(work.admin.address, "GET", "/api/v1/openapi.json"));
+  if (routes.contains("\"trial_s\"")) return {};
+  return invalid("the hub's release is too old for trials; upgrade the hub, or leave out --trial");
+}
+
 int change(const RolloutWork& work) {
   const Result<uint64_t> trial_s = work.trial == "off" || work.trial == "0" ? uint64_t{0} : parse_seconds(work.trial);
   if (!work.trial.empty() && !trial_s) return wrong_usage("--trial must be a time such as 5m or 2h, or off");
+  if (const Status known = work.trial.empty() ? Status{} : check_hub_has_trials(work); !known)
+    return fail_with(known.error());
   const auto id = rollout_id(work);
   if (!id) return fail_with(id.error());
   Json body = {{"action", work.action == "add" ? "offer" : work.action}, {"id", *id}};

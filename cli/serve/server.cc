@@ -170,9 +170,12 @@ Task<Status> Server::start_services(const std::string& crash, WaitingPort* waiti
   if (!update_key.empty()) add_hub_order_service(*node_);
   node_->service<ingest::Ingest>().settings() = {.shares_syncs = config_.shared_syncs,
                                                  .tables_max = config_.ingest_tables_max};
-  if (!node_->info().is_witness && !config_.export_only)
-    http::add_setup(*node_, setup_sources(absolute_path(config_.setup), absolute_path(config_.setup_secrets),
-                                          config_.hub_setup_admin));
+  if (!node_->info().is_witness && !config_.export_only) {
+    http::SetupSources sources =
+        setup_sources(absolute_path(config_.setup), absolute_path(config_.setup_secrets), config_.hub_setup_admin);
+    sources.reach_destination = [this](const alerts::Destination& to) { return client::reach_destination(to, proxy_); };
+    http::add_setup(*node_, std::move(sources));
+  }
   if (waiting != nullptr) co_await waiting->close();
   CO_TRY_STATUS(bind_ports());
   co_await let_others_join();  // before the first request, which may ask for an invitation

@@ -19,6 +19,7 @@ namespace {
 constexpr size_t kRunningRequestsMax = 2 * alerts::kDeliveriesMax;
 constexpr size_t kKeptClientsMax = alerts::kDestinationsLeast;
 constexpr std::chrono::seconds kReasonWait{2};  // for the body of a refusal
+constexpr std::chrono::seconds kReachWait{8};
 
 // It never fails, because the status has arrived, and a body without a length ends only with the connection.
 Task<std::string> start_of_body(HttpResponse& response) {
@@ -132,6 +133,15 @@ class AlertSender final : public alerts::Sender {
   uint64_t generation_ = 0;                                  // of the heartbeats' settings
 };
 
+Task<Status> connect_to(std::shared_ptr<AsioLoop> loop, const alerts::Destination& destination, const Proxy& proxy) {
+  CO_TRY(const SecretUrl parsed,
+         alerts::is_mail_url(destination.url) ? parse_mail_url(destination.url) : parse_secret_url(destination.url));
+  const SocketWaits waits{.deadline = std::chrono::steady_clock::now() + kReachWait};
+  HttpClient client(std::move(loop), {destination.ca_pem, "--ca", waits, proxy, check_destination_address});
+  CO_TRY_STATUS(co_await client.connect(parsed.url));
+  co_return Status{};
+}
+
 Status prepare_mail_url(alerts::Destination& destination) {
   TRY(const SecretUrl parsed, parse_mail_url(destination.url));
   TRY_STATUS(check_destination_address(parsed.url.host));
@@ -161,6 +171,15 @@ Status prepare_web_url(alerts::Destination& destination) {
 
 std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy proxy) {
   return std::make_shared<AlertSender>(clock, std::move(proxy));
+}
+
+Task<Status> reach_destination(alerts::Destination destination, Proxy proxy) {
+  CO_TRY(const std::shared_ptr<AsioThread> thread, AsioThread::of_caller());
+  Executor& home = *Executor::current();
+  co_await thread->hop();
+  Status connected = co_await connect_to(thread->loop(), destination, proxy);
+  co_await home.hop();
+  co_return connected;
 }
 
 Status prepare_destination(alerts::Destination& destination) {

@@ -14,6 +14,9 @@ namespace ringlet::client {
 
 std::shared_ptr<alerts::Sender> make_alert_sender(const Clock& clock, Proxy proxy);  // the clock outlives it
 
+// Connects as a delivery would, and sends nothing. It resumes on the caller's executor within some seconds.
+Task<Status> reach_destination(alerts::Destination destination, Proxy proxy);
+
 // Checks the URL, address and CA of a new destination, and moves a login out of its URL. It resolves no name.
 Status prepare_destination(alerts::Destination& destination);
 

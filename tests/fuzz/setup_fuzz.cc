@@ -6,6 +6,7 @@
 #include "core/base/must.h"
 #include "core/env/seeded_rng.h"
 #include "core/features/fleet/sites/records.h"
+#include "core/features/ingest/service/rule_trial.h"
 #include "core/os/os_clock.h"
 #include "core/query/ddl/schema_statements.h"
 #include "net/admin/setup/setup_export.h"
@@ -21,6 +22,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = decode_revocations(bytes);
   std::ignore = fleet::from_bytes<http::WayBack>(bytes);
   std::ignore = fleet::from_bytes<http::StatedSetup>(bytes);
+  std::ignore = fleet::from_bytes<ingest::ProvenRules>(bytes);
   auto file = http::read_setup_file(bytes, "north");
   if (!file) return 0;
   const OsClock clock;

@@ -8,7 +8,7 @@ if RINGLET_SITES=${RINGLET_SITES:-1000} RINGLET_SIM_SEEDS=${RINGLET_SIM_SEEDS:-1
 else
   count 0 1
 fi
-RINGLET_SETUP_SITES=${RINGLET_SETUP_SITES:-20} run_counted tests/compat/hub_setups/run.sh three_changes taken_over_box owner_keeps_control
+RINGLET_SETUP_SITES=${RINGLET_SETUP_SITES:-20} run_counted tests/compat/hub_setups/run.sh three_changes taken_over_box owner_keeps_control closed_targets
 RINGLET_SETUP_SITES=${RINGLET_SETUP_SITES:-20} run_counted tests/compat/hub_setups/run.sh differing_stores ring_goes_back earlier_release
 RINGLET_PLANT_OUTAGES=${RINGLET_PLANT_OUTAGES:-12} run_counted tests/compat/plant/run.sh outages
 run_counted tests/compat/gateway/rolling.sh --hub

@@ -32,9 +32,9 @@ struct TrialScene {
   Rollouts& rollouts() const { return scene.node().service<Rollouts>(); }
   ListedRollout rollout() const { return list_rollouts(scene.node().catalog()).front(); }
 
-  Task<void> offer(uint64_t revision, std::string topic, uint64_t trial_s) {
+  Task<void> offer(uint64_t revision, std::string topic, uint64_t trial_s, std::string more = "") {
     const std::string text =
-        "prune = true\n[[mqtt_rule]]\nkeyspace = 'k'\ntable = 'cold'\nfilter = '" + topic + "/{unit}'";
+        "prune = true\n[[mqtt_rule]]\nkeyspace = 'k'\ntable = 'cold'\nfilter = '" + topic + "/{unit}'\n" + more;
     const Bytes file = sign_setup(text, revision, {"*"}, key).value();
     const std::string id = (co_await rollouts().store("", 0, file)).value();
     require_ok(co_await rollouts().offer(id, [trial_s](Rollout& rollout) {
@@ -111,7 +111,45 @@ Task<void> wrong_filter(FleetScene& scene) {
   }));
   co_await fleet.run_for(60);
   co_await fleet.expect(UpdateState::done, 3);
-  CHECK(fleet.first_with("cold/") == nullptr);
+  CHECK_EQ(fleet.unstored, 0);
+}
+
+Task<void> second_wrong_filter(FleetScene& scene) {
+  TrialScene fleet{scene};
+  co_await fleet.start_with_readings();
+  co_await fleet.offer(2, "clod", 120);
+  while (fleet.first_with("clod") == nullptr) co_await fleet.run_for(5);
+  co_await fleet.offer(3, "clod", 120, "[[alert]]\nname = 'a'\nkind = 'health'");
+  co_await fleet.run_for(120);
+  CHECK_MESSAGE(fleet.rollout().stopped.contains("went back from revision 3"), fleet.rollout().stopped);
+  CHECK_EQ(fleet.unstored, 0);
+}
+
+Task<void> quiet_sensor(FleetScene& scene) {
+  TrialScene fleet{scene};
+  co_await fleet.start();
+  co_await fleet.offer(1, "cold", 0);
+  co_await scene.sleep(seconds(60));
+  co_await fleet.offer(2, "clod", 5);
+  co_await scene.sleep(seconds(120));
+  co_await fleet.expect(UpdateState::done, 3);
+  co_await fleet.run_for(20);
+  CHECK_EQ(fleet.unstored, 0);
+}
+
+Task<void> rejecting_rule(FleetScene& scene) {
+  TrialScene fleet{scene};
+  co_await fleet.start_with_readings();
+  co_await fleet.offer(2, "cold", 120, "format = 'line'");
+  for (int round = 0; round < 2; ++round) {
+    co_await fleet.run_for(60);
+    CHECK_MESSAGE(fleet.rollout().stopped.contains("that the previous rule stored"), fleet.rollout().stopped);
+    require_ok(co_await fleet.rollouts().change(fleet.rollout().id, [](Rollout& rollout) {
+      rollout.stopped.clear();
+      ++rollout.round;
+    }));
+  }
+  CHECK_EQ(fleet.unstored, 0);
 }
 
 Task<void> silent_site(FleetScene& scene) {
@@ -150,6 +188,18 @@ Task<void> silent_site(FleetScene& scene) {
 TEST_CASE(
     "sim: setup trials: a wrong filter stops at one site, which goes back through a power cut and loses nothing") {
   run_fleet(1, 1, wrong_filter);
+}
+
+TEST_CASE("sim: setup trials: a second setup with the same wrong filter is compared with the proven one") {
+  run_fleet(1, 1, second_wrong_filter);
+}
+
+TEST_CASE("sim: setup trials: a wrong filter that passes while the sensor is quiet loses nothing") {
+  run_fleet(1, 1, quiet_sensor);
+}
+
+TEST_CASE("sim: setup trials: the proven rule stores what the one on trial rejects, also after a resume") {
+  run_fleet(1, 1, rejecting_rule);
 }
 
 TEST_CASE("sim: setup trials: a silent site stops the rollout and goes back, and a shortened trial lets it widen") {

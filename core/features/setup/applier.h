@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -31,11 +32,14 @@ struct Outcome {
       hub_addresses;  // `addresses` of the file's [hub], which the caller applies
 };
 
-// What a setup on trial does to a site.
+// What a setup on trial does to a site, together with those that it has interrupted.
 struct Change {
-  const CatalogEntries &before, &after;
-  std::set<std::string> sections;  // in which it changes something
+  const CatalogEntries &before, &after;  // the first has the MQTT rules and sources of the last proven setup
+  std::set<std::string> sections;        // in which it changes something
   std::set<std::string> outgoing;  // the filters of MQTT rules that it replaces, which stay until their successors work
+  std::set<std::string> titles = {};               // of the file's items
+  std::set<std::string> targets = {};              // the titles of new and changed uplinks and alert destinations
+  std::map<std::string, std::string> alerts = {};  // by "keyspace.table": one that reads it, or a roll-up of it
 };
 
 // The caller has checked the signature and that the revision is not an older one.
@@ -54,8 +58,12 @@ class Applier {
   virtual Task<Result<Outcome>> apply_from_hub(HubSetup setup) = 0;
   // Undoes the setup on trial, and sets `entries` in the same command. Returns the titles of what stays, so that nothing is lost.
   virtual Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> entries) = 0;
-  // Removes the outgoing rules, and with `ends_trial` also the way back and kTrialEntry.
-  virtual Task<Status> go_on(bool ends_trial) = 0;
+  // The filters of MQTT rules that replace others, and have stored nothing yet. They may outlast a trial.
+  virtual std::set<std::string> awaited_rules() = 0;
+  virtual Task<Status> retire_for(std::set<std::string> working) = 0;  // removes what waited only for these of them
+  // Shortens the retentions that have waited for the trial, and removes the way back and kTrialEntry.
+  virtual Task<Status> end_trial() = 0;
+  virtual Task<Status> reach_destination(std::string name) = 0;  // of alerts. It connects, and sends nothing
   virtual std::vector<std::string> differences() = 0;  // from the hub's last setup, such as "alert warm was removed"
   virtual std::string exported() const = 0;            // the present setup as a file
   virtual std::string problem() const = 0;             // why the node's own file is not applied; empty if it is

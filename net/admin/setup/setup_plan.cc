@@ -9,12 +9,14 @@
 #include "core/base/json.h"
 #include "core/base/utf8.h"
 #include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/ingest/sources/source.h"
 #include "core/features/setup/schema_match.h"
 #include "net/admin/json_body.h"
 #include "net/admin/mqtt_rule_warnings.h"
 #include "net/admin/setup/access_plan.h"
 #include "net/admin/setup/planner.h"
 #include "net/admin/setup/setup_export.h"
+#include "net/admin/setup/way_back.h"
 
 namespace ringlet::http {
 namespace {
@@ -123,6 +125,62 @@ Status restore_rule_tables(SetupPlanner& planner, const std::string& title, cons
   return planner.draft.change_all(trial.changes());
 }
 
+Status prune_rule(SetupPlanner& planner, const SetupKind& kind, const JsonBody& rule) {
+  if (const Status removed = kind.remove(planner.draft, rule); !removed)
+    return invalid(printable("cannot prune " + title_of(kind, rule) + ": " + removed.error().detail));
+  planner.report("remove", title_of(kind, rule));
+  return {};
+}
+
+// A renamed source continues the session, in which its broker queues the messages. Returns whether it does.
+Result<bool> hand_over_session(SetupPlanner& planner, const CatalogEntries& before, const JsonBody& former,
+                               const CatalogEntries& wanted, const JsonBody& body) {
+  TRY(ingest::MqttSource source, ingest::find_source(before, string_of(former, "name")));
+  TRY(const ingest::MqttSource next, ingest::find_source(wanted, string_of(body, "name")));
+  if (ingest::find_source(before, next.name) || next.settings.broker != source.settings.broker ||
+      next.settings.client_id != source.settings.client_id)
+    return false;
+  source.name = next.name;
+  TRY_STATUS(planner.draft.change(ingest::entry_of(source)));
+  return true;
+}
+
+// For an item that cannot be put: prunes now what stands in its way and would be pruned later. Returns whether there was any.
+Result<bool> make_way_for(SetupPlanner& planner, const SetupKind& kind, const JsonBody& body, const JsonBody& rules) {
+  std::set<std::string> titles;
+  for (const SetupItem* item : planner.order.file.section(kind.section)) titles.insert(title_of(kind, *item->body));
+  std::vector<std::vector<const JsonBody*>> choices(1);  // the MQTT rules for the same topics, and then each item alone
+  for (const JsonBody& rule : rules) {
+    if (titles.contains(title_of(kind, rule)) || !planner.prunes(rule_fact(kind, rule))) continue;
+    choices.push_back({&rule});
+    if (kind.section == "mqtt_rule" && ingest::check_filter(string_of(body, "filter")) &&
+        ingest::filters_overlap(string_of(rule, "filter"), string_of(body, "filter")))
+      choices.front().push_back(&rule);
+  }
+  const CatalogState before = planner.draft.state();
+  Status first_failure;
+  for (const std::vector<const JsonBody*>& choice : choices) {
+    setup::Draft trial(before, planner.draft.surroundings());
+    const auto removes = [&](const JsonBody* rule) { return kind.remove(trial, *rule).has_value(); };
+    if (choice.empty() || !std::ranges::all_of(choice, removes)) continue;
+    if (const Status put = kind.put(trial, body); !put) {
+      if (&choice == choices.data()) first_failure = put;
+      continue;
+    }
+    for (const JsonBody* rule : choice) {
+      TRY_STATUS(prune_rule(planner, kind, *rule));
+      bool keeps_backlog = false;
+      if (kind.section == "mqtt_source") {
+        TRY(keeps_backlog, hand_over_session(planner, *before.entries, *rule, trial.entries(), body));
+      }
+      if (!keeps_backlog) need_rule_consent(planner, kind, 0, *rule, {});
+    }
+    return true;
+  }
+  TRY_STATUS(first_failure);
+  return false;
+}
+
 // `rules` is the kind's list, which it keeps up to date.
 Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::string& title, JsonBody& rules) {
   const SetupKind& kind = *item.kind;
@@ -133,9 +191,14 @@ Status plan_one_rule(SetupPlanner& planner, const SetupItem& item, const std::st
   planner.stated.insert(rule_fact(kind, before));
 
   setup::Draft trial(planner.draft.state(), planner.draft.surroundings());
-  const Status put = kind.put(trial, *body);
+  Status put = kind.put(trial, *body);
   if (!before.is_null() && *body == stored)  // it stays even if it can no longer be added
     return put ? restore_rule_tables(planner, title, trial) : Status{};
+  if (!put && planner.order.file.prunes && kind.remove != nullptr) {
+    TRY(const bool has_way, make_way_for(planner, kind, *body, rules));
+    trial = setup::Draft(planner.draft.state(), planner.draft.surroundings());
+    if (has_way) put = kind.put(trial, *body);
+  }
   if (!put) return fail(put.error());
   JsonBody listed = kind.list(trial.state());
   const JsonBody after = rule_titled(kind, listed, title), wanted = settings_of(kind, after);
@@ -176,30 +239,46 @@ Status plan_rules_of(SetupPlanner& planner, const SetupKind& kind) {
   return {};
 }
 
-// A broker keeps nothing for a filter that nobody subscribes to. So an MQTT rule stays on trial while a new one is to take its table over.
-bool is_outgoing(const SetupPlanner& planner, const CatalogState& before, const JsonBody& listed) {
-  const auto former = ingest::find_rule(planner.draft.entries(), string_of(listed, "filter"));
-  if (!former || !planner.order.trial) return false;
-  bool has_successor = false;
-  for (const ingest::MqttRule& rule : ingest::rules_in(planner.draft.entries())) {
-    if (!planner.plan.titles.contains("mqtt_rule " + rule.filter) || ingest::find_rule(*before.entries, rule.filter))
-      continue;
-    if (ingest::filters_overlap(rule.filter, former->filter)) return false;  // it could take the new rule's messages
-    has_successor |= rule.target() == former->target();
+// A broker keeps nothing for a filter that nobody subscribes to. So a hub's setup leaves an MQTT rule in place while an unproven one
+// may be its successor. A new key's setup without a trial does not, because it removes what a thief has added.
+std::set<std::string> rules_with_successors(const SetupPlanner& planner, const CatalogState& before) {
+  const SetupOrder& order = planner.order;
+  std::set<std::string> filters;
+  if (order.author != SetupAuthor::hub || before.format < kWayBackFormat || (order.is_first_of_key && !order.trial))
+    return filters;
+  const std::set<std::string> awaited = stated_in(*before.entries).awaited;
+  const std::vector<ingest::MqttRule> rules = ingest::rules_in(planner.draft.entries());
+  std::set<std::string> filled;  // tables, by proven rules
+  for (const ingest::MqttRule& rule : ingest::rules_in(*before.entries))
+    if (!awaited.contains(rule.filter)) filled.insert(rule.target());
+  std::vector<const ingest::MqttRule*> unproven;
+  for (const ingest::MqttRule& rule : rules)
+    if (planner.plan.titles.contains("mqtt_rule " + rule.filter) &&
+        (awaited.contains(rule.filter) || !ingest::find_rule(*before.entries, rule.filter)))
+      unproven.push_back(&rule);
+  for (const ingest::MqttRule& former : rules) {
+    if (awaited.contains(former.filter) || planner.plan.titles.contains("mqtt_rule " + former.filter)) continue;
+    const auto is_successor = [&](const auto* rule) {
+      return rule->target() == former.target() || !filled.contains(rule->target());
+    };
+    const auto is_hidden = [&former](const auto* rule) {  // the former rule is tried first, and would take its messages
+      return rule > &former && rule->shares_source_with(former) && ingest::filters_overlap(rule->filter, former.filter);
+    };
+    if (std::ranges::any_of(unproven, is_successor) && std::ranges::none_of(unproven, is_hidden))
+      filters.insert(former.filter);
   }
-  return has_successor;
+  return filters;
 }
 
 Status prune_rules_of(SetupPlanner& planner, const SetupKind& kind, const CatalogState& before) {
+  const auto staying = kind.section == "mqtt_rule" ? rules_with_successors(planner, before) : std::set<std::string>();
   for (const JsonBody& rule : kind.list(planner.draft.state())) {
     if (!planner.prunes(rule_fact(kind, rule))) continue;
-    if (kind.section == "mqtt_rule" && is_outgoing(planner, before, rule)) {
+    if (staying.contains(string_of(rule, "filter"))) {
       planner.plan.outgoing.insert(string_of(rule, "filter"));
       continue;
     }
-    if (const Status removed = kind.remove(planner.draft, rule); !removed)
-      return invalid(printable("cannot prune " + title_of(kind, rule) + ": " + removed.error().detail));
-    planner.report("remove", title_of(kind, rule));
+    TRY_STATUS(prune_rule(planner, kind, rule));
     need_rule_consent(planner, kind, 0, rule, {});
   }
   return {};

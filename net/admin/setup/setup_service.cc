@@ -13,6 +13,7 @@
 #include "core/catalog/logins/password_hash.h"
 #include "core/data/keyspace_retention.h"
 #include "core/env/run_on.h"
+#include "core/features/alerts/destination.h"
 #include "core/features/fleet/sites/hub_client.h"
 #include "core/features/health/telemetry.h"
 #include "core/features/ingest/service/mqtt_sources.h"
@@ -173,6 +174,7 @@ Task<Result<SetupPlan>> SetupService::commit_plan(Planning planning) {
   const CatalogState state = settings_in(node_.catalog());
   CO_TRY(SetupPlan planned, co_await plan_with(state, planning));
   if (planned.command.changes.empty()) co_return planned;
+  CO_TRY_STATUS(co_await snapshot_expiring(node_, *state.schema, *planned.after.schema, planned.changes));
   CO_TRY(const SchemaRef after, co_await node_.catalog().propose(std::move(planned.command)));
   announce(*state.schema, *after, planned.changes);
   for (const SetupPlan::Rule& rule : planned.rules)
@@ -237,12 +239,30 @@ Task<Result<std::vector<std::string>>> SetupService::go_back(std::vector<SetEntr
   co_return std::move(planned.notes);
 }
 
-Task<Status> SetupService::go_on(bool ends_trial) {
-  Planning planning = [ends_trial](const CatalogState& state, const setup::Surroundings& around) {
-    return plan_going_on(state, around, ends_trial);
+std::set<std::string> SetupService::awaited_rules() {
+  if (const CatalogEntriesRef entries = node_.catalog().entries(); std::exchange(awaited_in_, entries) != entries)
+    awaited_ = stated_in(*entries).awaited;
+  return awaited_;
+}
+
+Task<Status> SetupService::retire_for(std::set<std::string> working) {
+  Planning planning = [&working](const CatalogState& state, const setup::Surroundings& around) {
+    return plan_retiring(state, around, working);
   };
   CO_TRY_STATUS(co_await commit_plan(std::move(planning)));
   co_return Status{};
+}
+
+Task<Status> SetupService::end_trial() {
+  CO_TRY_STATUS(co_await commit_plan(plan_passing));
+  co_return Status{};
+}
+
+Task<Status> SetupService::reach_destination(std::string name) {
+  const std::vector<alerts::Destination> all = alerts::destinations_in(*node_.catalog().entries());
+  const auto found = std::ranges::find(all, name, &alerts::Destination::name);
+  if (found == all.end() || found->is_paused || !sources_.reach_destination) co_return Status{};
+  co_return co_await sources_.reach_destination(*found);
 }
 
 Task<Result<setup::Outcome>> SetupService::apply_from_hub(setup::HubSetup setup) {

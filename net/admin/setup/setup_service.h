@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,10 @@
 #include "core/features/setup/applier.h"
 #include "core/features/setup/record.h"
 #include "net/admin/setup/setup_plan.h"
+
+namespace ringlet::alerts {
+struct Destination;
+}
 
 namespace ringlet::http {
 
@@ -27,6 +32,8 @@ struct SetupSources {
   std::function<Result<std::string>()> read_file;
   ReadSecrets read_secrets, read_hub_secrets;
   bool is_hub_admin = false;  // the owner has lifted the limits of hub_limits.h
+  // It does not block. Empty: the node connects to no other system.
+  std::function<Task<Status>(const alerts::Destination&)> reach_destination = {};
 };
 
 struct SetupReport {
@@ -40,7 +47,10 @@ class SetupService final : public PeriodicService, public setup::Applier {
   Task<Result<SetupReport>> apply(SetupOrder order, bool is_dry_run = false);
   Task<Result<setup::Outcome>> apply_from_hub(setup::HubSetup setup) override;
   Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> entries) override;
-  Task<Status> go_on(bool ends_trial) override;
+  std::set<std::string> awaited_rules() override;
+  Task<Status> retire_for(std::set<std::string> working) override;
+  Task<Status> end_trial() override;
+  Task<Status> reach_destination(std::string name) override;
   std::vector<std::string> differences() override;
   std::string site() const;  // this node's name at its hub, or empty
   std::string exported() const override;
@@ -77,6 +87,8 @@ class SetupService final : public PeriodicService, public setup::Applier {
 
   CatalogState compared_;  // with the hub's last setup, which gave differences_
   std::vector<std::string> differences_;
+  CatalogEntriesRef awaited_in_;  // which gave awaited_
+  std::set<std::string> awaited_;
 };
 
 SetupService& add_setup(Node& node, SetupSources sources);  // to a data node, after its features

@@ -18,14 +18,21 @@ struct ItemOutcomes {
   std::optional<Error> rejection;
 };
 
-// Errors are left to the sites, which may have tables and rules that the file lacks.
-setup::Draft common_draft(const SetupFile& file, const setup::Surroundings& surroundings) {
+// Whether no site can accept the item once a draft has rejected it. Others may need tables, rules or secrets that the file lacks.
+bool stands_alone(const SetupItem& item) {
+  return item.secret_files.empty() &&
+         (item.kind->section == "mqtt_source" || item.kind->section == "alert_destination");
+}
+
+Result<setup::Draft> common_draft(const SetupFile& file, const setup::Surroundings& surroundings) {
   setup::Draft draft({.format = kNewestFormat}, surroundings);
   for (const SetupKind& kind : setup_kinds()) {
     for (const SetupItem* item : file.section(kind.section)) {
       if (item->has_values) continue;
       if (kind.list == nullptr) std::ignore = setup::match_definition(draft, definition_of(*item));
-      if (kind.put != nullptr) std::ignore = kind.put(draft, *item->body);
+      if (kind.put == nullptr) continue;
+      if (const Status put = kind.put(draft, *item->body); !put && stands_alone(*item))
+        return item->error(title_of(kind, *item->body) + ": " + put.error().detail);
     }
   }
   return draft;
@@ -43,9 +50,9 @@ std::set<std::string> variants_of(const SetupValues& values, const std::vector<s
 
 Result<CheckedVariants> check_variants(const SetupTemplate& read, const std::vector<std::string>& signed_for,
                                        const setup::Surroundings& surroundings) {
+  TRY(const setup::Draft common, common_draft(read.file, surroundings));
   if (!read.values) return CheckedVariants{1, {}};
   const SetupValues& values = *read.values;
-  const setup::Draft common = common_draft(read.file, surroundings);
   std::vector<const SetupItem*> items;
   for (const SetupKind& kind : setup_kinds())
     for (const SetupItem* item : read.file.section(kind.section))
@@ -57,8 +64,9 @@ Result<CheckedVariants> check_variants(const SetupTemplate& read, const std::vec
     const auto lacks = [&](const std::string& name) { return values.find(name, site) == nullptr; };
     if (const auto missing = std::ranges::find_if(values.used, lacks);
         site.ends_with('*') && missing != values.used.end() && values.sites.size() + values.patterns.size() > 0) {
-      checked.notes.push_back("\"" + *missing + "\" has no default, so a site " + site +
-                              " without a value of its own will reject the file");
+      checked.notes.push_back("\"" + *missing + "\" has no default, so a site " +
+                              (site == "*" ? "" : "that matches " + site + " and is ") +
+                              "without a value of its own will reject the file");
       continue;
     }
     ++checked.count;
@@ -74,7 +82,7 @@ Result<CheckedVariants> check_variants(const SetupTemplate& read, const std::vec
   }
   for (size_t i = 0; i < items.size(); ++i) {
     const std::optional<Error>& rejection = outcomes[i].rejection;
-    if (rejection && outcomes[i].was_accepted) return fail(*rejection);
+    if (rejection && (outcomes[i].was_accepted || stands_alone(*items[i]))) return fail(*rejection);
     if (rejection && items[i]->secret_files.empty())
       checked.notes.push_back("a site with nothing but this file would reject " + rejection->detail);
   }

@@ -11,7 +11,11 @@
 #include "core/catalog/access.h"
 #include "core/catalog/logins/api_tokens.h"
 #include "core/data/identifier.h"
+#include "core/features/alerts/settings.h"
 #include "core/features/fleet/sites/records.h"
+#include "core/features/ingest/service/rule_trial.h"
+#include "core/features/ingest/sources/source.h"
+#include "core/features/rollup/rollup_definition.h"
 #include "core/features/setup/schema_match.h"
 #include "net/admin/json_body.h"
 #include "net/admin/setup/access_plan.h"
@@ -24,6 +28,7 @@ using RulesByTitle = std::map<std::string, JsonBody>;                           
 using OptionsByTitle = std::map<std::string, std::pair<std::string, setup::OptionTexts>>;  // with the start of an ALTER
 
 std::string section_of(const std::string& title) { return title.substr(0, title.find(' ')); }
+std::string key_of(const std::string& title) { return title.substr(title.find(' ') + 1); }
 
 RulesByTitle rules_by_title(const SetupKind& kind, const CatalogState& state) {
   RulesByTitle all;
@@ -70,11 +75,35 @@ std::map<std::string, uint64_t> setup_hashes(const CatalogState& state) {
   return hashes;
 }
 
-StatedSetup stated_by(const SetupPlan& plan) {
+// An outgoing rule that a file neither names nor prunes goes on waiting.
+void add_successions(const SetupPlan& plan, const CatalogEntries& before, StatedSetup& stated) {
+  const StatedSetup former = stated_in(before);
+  std::vector<ingest::MqttRule> rules = ingest::rules_in(*plan.after.entries);
+  std::set<std::string> tables;
+  for (const ingest::MqttRule& rule : rules) {
+    if (!plan.outgoing.contains(rule.filter) &&
+        (!former.outgoing.contains(rule.filter) || plan.titles.contains("mqtt_rule " + rule.filter)))
+      continue;
+    stated.outgoing.insert(rule.filter);
+    tables.insert(rule.target());
+  }
+  std::erase_if(rules, [&](const ingest::MqttRule& rule) {
+    return !former.awaited.contains(rule.filter) && ingest::find_rule(before, rule.filter);
+  });
+  // A rule whose table gets no new rule may have moved to any other table.
+  const bool may_have_moved = std::ranges::any_of(tables, [&rules](const std::string& table) {
+    return std::ranges::count(rules, table, &ingest::MqttRule::target) == 0;
+  });
+  for (const ingest::MqttRule& rule : rules)
+    if (may_have_moved || tables.contains(rule.target())) stated.awaited.insert(rule.filter);
+}
+
+StatedSetup stated_by(const SetupPlan& plan, const CatalogEntries& before) {
   StatedSetup stated{setup_hashes(plan.after), {}};
   std::erase_if(stated.hashes, [&plan](const auto& one) { return !plan.titles.contains(one.first); });
   for (const auto& [fact, value] : access_facts(plan.after))
     if (plan.stated.contains(fact)) stated.access.insert(fact);
+  add_successions(plan, before, stated);
   return stated;
 }
 
@@ -88,8 +117,8 @@ void add_former_rules(const CatalogState& before, const CatalogState& after, con
       const uint64_t hash = settings_hash(kind, rule_or_null(has, title));
       if (hash == settings_hash(kind, former)) continue;
       WayBack::Rule rule{settings_text(kind, former), "", record.hub.created.contains(rule_fact(kind, former))};
-      if (hash == 0 && kind.section == "mqtt_source")
-        rule.entry = before.entries->find(std::string(kind.prefix) + string_of(former, "name"))->second;
+      if (!former.is_null() && (kind.section == "mqtt_rule" || (hash == 0 && kind.section == "mqtt_source")))
+        rule.entry = before.entries->at(std::string(kind.prefix) + key_of(title));
       way.rules.try_emplace(title, std::move(rule)).first->second.hash = hash;
     }
   }
@@ -104,6 +133,53 @@ void add_former_options(const Schema& before, const Schema& after, WayBack& way)
         options += (options.empty() ? " WITH " : " AND ") + name + " = " + value;
     if (!options.empty()) way.schema.try_emplace(title, former.first + options);
   }
+}
+
+// Sets back each option that would remove rows. Returns the statements that set them again, in their order.
+Result<std::vector<std::string>> defer_shorter_retention(const Schema& before, setup::Draft& draft,
+                                                         std::vector<std::string>& changes) {
+  std::vector<std::string> deferred;
+  const auto shortens = [](const Schema& from, const Schema& to) {
+    return std::ranges::count(setup::risks_between(from, to), setup::kShorterRetention, &setup::Risk::consent) > 0;
+  };
+  if (!shortens(before, draft.schema())) return deferred;
+  OptionsByTitle wanted = schema_options(draft.schema());
+  for (auto& [title, former] : schema_options(before)) {
+    for (const char* name : {"retention", "default_time_to_live"}) {
+      const std::string &was = former.second[name], &now = wanted[title].second[name];
+      if (was == now) continue;
+      const std::string start = former.first + " WITH " + name + " = ";
+      setup::Draft held(draft.state(), draft.surroundings());
+      TRY_STATUS(held.execute(start + was));
+      if (!shortens(held.schema(), draft.schema())) continue;
+      TRY_STATUS(draft.change_all(held.changes()));
+      deferred.push_back(start + now);
+      changes.push_back("keep the " + std::string(name) + " of " + title + " until the trial has passed");
+    }
+  }
+  if (shortens(before, draft.schema()))
+    return invalid("a shorter retention cannot wait for the trial here, so offer the file with --trial off");
+  return deferred;
+}
+
+void add_lost_access(const CatalogState& before, const CatalogState& after, WayBack& way) {
+  std::map<Fact, std::string> lost = access_facts(before);
+  const std::map<Fact, std::string> has = access_facts(after);
+  for (const auto& one : has) {
+    const auto found = lost.find(one.first);
+    if (found != lost.end() && found->second == one.second) lost.erase(found);
+  }
+  if (lost.empty()) return;
+  for (const ApiToken& token : tokens_in(*before.entries))
+    if (lost.erase(fact_of({"token", token.hash})) > 0) way.lost_access.insert("the revoked token " + token.name);
+  for (const auto& [name, role] : before.schema->access->roles) {
+    const bool has_other_password = lost.erase(fact_of({"password", name})) > 0;
+    if (lost.erase(fact_of({"role", name})) > 0)
+      way.lost_access.insert("the removal of the role " + name);
+    else if (has_other_password)
+      way.lost_access.insert("the changed password of " + name);
+  }
+  if (!lost.empty()) way.lost_access.insert("revoked rights of roles");
 }
 
 // A token with a new secret is not an added one: its former secret is revoked, so devices would be left without any.
@@ -123,19 +199,60 @@ Status set_if_changed(setup::Draft& draft, const char* name, std::optional<Bytes
   return draft.change(SetEntry{name, std::move(value)});
 }
 
-// Their former settings join the way back.
-Status remove_outgoing(setup::Draft& draft, WayBack& way, std::vector<std::string>& changes) {
-  const SetupKind kind = mqtt_rule_kind();
-  const CatalogState before = draft.state();
-  for (const auto& [title, rule] : rules_by_title(kind, before)) {
-    if (!way.outgoing.contains(string_of(rule, "filter"))) continue;
-    TRY_STATUS(kind.remove(draft, rule));
-    changes.push_back("remove " + title);
+ingest::ProvenRules proven_rules(const WayBack& way) {
+  ingest::ProvenRules proven;
+  for (const auto& [title, rule] : way.rules)
+    if (section_of(title) == "mqtt_rule") proven.former[key_of(title)] = rule.entry;
+  return proven;
+}
+
+// Null: the trial is over.
+Status set_way_back(setup::Draft& draft, const WayBack* way) {
+  std::optional<Bytes> whole, rules;
+  if (way != nullptr) {
+    whole = fleet::to_bytes(*way);
+    if (const ingest::ProvenRules proven = proven_rules(*way); !proven.former.empty()) rules = fleet::to_bytes(proven);
   }
-  way.outgoing.clear();
-  TRY(const setup::Record record, setup::record_in(*before.entries));
-  add_former_rules(before, draft.state(), record, way);
-  return {};
+  TRY_STATUS(set_if_changed(draft, kWayBackEntry, std::move(whole)));
+  return set_if_changed(draft, ingest::kProvenRulesEntry, std::move(rules));
+}
+
+// A rule that has never stored a reading is not proven, although its setup may have passed.
+CatalogEntries proven_entries(const CatalogEntries& present, const WayBack& way, const StatedSetup& stated) {
+  ingest::ProvenRules proven = proven_rules(way);
+  for (const std::string& filter : way.stated.awaited) proven.former[filter].clear();
+  for (const std::string& filter : stated.outgoing) proven.former.erase(filter);
+  CatalogEntries entries = proven.applied_to(present);
+  for (const auto& [title, rule] : way.rules) {
+    if (section_of(title) != "mqtt_source") continue;
+    const std::string name = std::string(ingest::kSourceEntryPrefix) + key_of(title);
+    if (rule.settings.empty()) entries.erase(name);
+    if (!rule.entry.empty()) entries[name] = rule.entry;
+  }
+  return entries;
+}
+
+std::map<std::string, std::string> alerts_by_table(const CatalogState& state) {
+  std::map<std::string, std::string> all;
+  for (const alerts::Rule& alert : alerts::rules_in(*state.entries)) {
+    TableRef table = state.schema->table(alert.keyspace, alert.table);
+    while (table && all.try_emplace(alert.keyspace + '.' + table->name, alert.name).second &&
+           rollup_seconds(*table) > 0)
+      table = state.schema->table(alert.keyspace, rollup_source(*table));
+  }
+  return all;
+}
+
+Bytes trial_of(const SetupOrder& order, const SetupPlan& plan, const WayBack& way, const StatedSetup& stated) {
+  const CatalogEntries proven = proven_entries(*plan.after.entries, way, stated);
+  setup::Change change{proven, *plan.after.entries, {}, stated.outgoing, plan.titles, {}, alerts_by_table(plan.after)};
+  for (const auto& [title, rule] : way.rules) {
+    const std::string section = section_of(title);
+    change.sections.insert(section);
+    if (rule.hash != 0 && (section == "uplink" || section == "alert_destination")) change.targets.insert(title);
+  }
+  if (!way.schema.empty()) change.sections.insert("table");
+  return order.trial(change);
 }
 
 SetupPlan plan_of(const CatalogState& state, const setup::Draft& draft, SetupPlan plan) {
@@ -155,12 +272,13 @@ class Return {
 
   Result<SetupPlan> plan(const std::vector<SetEntry>& entries) {
     const CatalogState state = draft_.state();
-    TRY_STATUS(set_if_changed(draft_, kWayBackEntry, std::nullopt));  // first, to make room in the catalog
+    TRY_STATUS(set_way_back(draft_, nullptr));  // first, to make room in the catalog
     restore_options();
     // Added rules go first, because one may stand in the way of a former rule.
     for (const SetupKind& kind : std::views::reverse(setup_kinds())) return_rules(kind, true);
     for (const SetupKind& kind : setup_kinds()) return_rules(kind, false);
     remove_added_access();
+    plan_.notes.insert(plan_.notes.end(), way_.lost_access.begin(), way_.lost_access.end());
     TRY_STATUS(set_if_changed(draft_, setup::kRecordEntry, setup::encode_setup_record(record_)));
     TRY_STATUS(set_if_changed(draft_, kStatedEntry, fleet::to_bytes(way_.stated)));
     TRY_STATUS(draft_.change_all({entries.begin(), entries.end()}));
@@ -184,9 +302,21 @@ class Return {
     }
   }
 
+  bool has_taken_over_session(const std::string& name) const {
+    const auto source = ingest::find_source(draft_.entries(), name);
+    return source && std::ranges::any_of(way_.rules, [&source](const auto& one) {
+             if (section_of(one.first) != "mqtt_source" || one.second.entry.empty()) return false;
+             const auto former = ingest::decode_source(one.second.entry);
+             return former && former->client_id() == source->client_id();
+           });
+  }
+
   // A source leaves a broker only after it has stored what waits there, and its former broker still has its queue.
   bool discards(const SetupKind& kind, const JsonBody& present, const JsonBody& wanted) const {
-    if (kind.section == "mqtt_source") return wanted.is_null() && queued_sources_.contains(string_of(present, "name"));
+    if (kind.section == "mqtt_source") {
+      const std::string name = string_of(present, "name");
+      return wanted.is_null() && queued_sources_.contains(name) && !has_taken_over_session(name);
+    }
     return kind.discards != nullptr && !present.is_null() && kind.discards(present, wanted);
   }
 
@@ -201,7 +331,7 @@ class Return {
   bool restore(const SetupKind& kind, const std::string& title, const WayBack::Rule& former, const JsonBody& present) {
     const JsonBody wanted = JsonBody::parse(former.settings, nullptr, false);
     if (!wanted.is_object()) return false;
-    if (!former.entry.empty() && present.is_null()) {
+    if (kind.section == "mqtt_source" && !former.entry.empty() && present.is_null()) {
       setup::Draft trial = scratch();
       return trial.change(SetEntry{std::string(kind.prefix) + string_of(wanted, "name"), former.entry}) &&
              kind.put(trial, wanted) && adopt_if_harmless(trial);
@@ -297,7 +427,7 @@ class Return {
 
 void fields_of(Fields& f, StatedSetup& stated) {
   f.version(1);
-  f(stated.hashes, stated.access);
+  f(stated.hashes, stated.access, stated.outgoing, stated.awaited);
 }
 
 void fields_of(Fields& f, WayBack& way) {
@@ -305,38 +435,34 @@ void fields_of(Fields& f, WayBack& way) {
   f.list(way.rules, [&f](auto& one) {
     f(one.first, one.second.settings, one.second.entry, one.second.was_created, one.second.hash);
   });
-  f(way.schema, way.added_access, way.outgoing, way.stated);
+  f(way.schema, way.added_access, way.lost_access, way.deferred, way.stated);
 }
 
 Status plan_hub_records(const SetupOrder& order, const CatalogState& before, const setup::Surroundings& surroundings,
                         SetupPlan& plan) {
   if (before.format < kWayBackFormat) return {};
   setup::Draft draft(plan.after, surroundings);
-  const bool is_on_trial = before.entries->contains(kWayBackEntry);
+  // A setup that follows a failed one has a trial even without changes, because going back may have left the fault.
+  const bool is_tried = order.trial && (before.entries->contains(setup::kTrialEntry) || !plan.changes.empty());
   auto way = fleet::entry_or_empty<WayBack>(*before.entries, kWayBackEntry);
-  if (!is_on_trial) way.stated = fleet::entry_or_empty<StatedSetup>(*before.entries, kStatedEntry);
-  TRY(const setup::Record record, setup::record_in(*before.entries));
-  add_former_rules(before, plan.after, record, way);
-  add_former_options(*before.schema, *plan.after.schema, way);
-  add_new_access(before, plan.after, way);
-  std::erase_if(way.outgoing,
-                [&plan](const std::string& filter) { return plan.titles.contains("mqtt_rule " + filter); });
-  way.outgoing.insert(plan.outgoing.begin(), plan.outgoing.end());
-
-  std::optional<Bytes> trial;
-  if (order.trial && (is_on_trial || !plan.changes.empty())) {
-    setup::Change change{*before.entries, *plan.after.entries, {}, way.outgoing};
-    for (const auto& [title, rule] : way.rules) change.sections.insert(section_of(title));
-    if (!way.schema.empty()) change.sections.insert("table");
-    trial = order.trial(change);
-  } else {
-    TRY_STATUS(remove_outgoing(draft, way, plan.changes));
+  if (is_tried) {
+    TRY(way.deferred, defer_shorter_retention(*before.schema, draft, plan.changes));
+    plan.after = draft.state();
+    if (!before.entries->contains(kWayBackEntry)) way.stated = stated_in(*before.entries);
+    TRY(const setup::Record record, setup::record_in(*before.entries));
+    add_former_rules(before, plan.after, record, way);
+    add_former_options(*before.schema, *plan.after.schema, way);
+    add_new_access(before, plan.after, way);
+    add_lost_access(before, plan.after, way);
   }
-  Status stored = set_if_changed(draft, kWayBackEntry, trial ? std::optional(fleet::to_bytes(way)) : std::nullopt);
-  if (stored) stored = set_if_changed(draft, setup::kTrialEntry, trial);
+  const StatedSetup stated = stated_by(plan, *before.entries);
+  Status stored = set_way_back(draft, is_tried ? &way : nullptr);
+  if (stored)
+    stored = set_if_changed(draft, setup::kTrialEntry,
+                            is_tried ? std::optional(trial_of(order, plan, way, stated)) : std::nullopt);
   if (!stored)
     return invalid("there is no room for the way back, so offer it with --trial off: " + stored.error().detail);
-  TRY_STATUS(set_if_changed(draft, kStatedEntry, fleet::to_bytes(stated_by(plan))));
+  TRY_STATUS(set_if_changed(draft, kStatedEntry, fleet::to_bytes(stated)));
   plan.command.changes.insert(plan.command.changes.end(), draft.changes().begin(), draft.changes().end());
   plan.after = draft.state();
   return {};
@@ -348,21 +474,66 @@ Result<SetupPlan> plan_going_back(const CatalogState& state, const setup::Surrou
   return Return(state, surroundings, queued_sources).plan(entries);
 }
 
-Result<SetupPlan> plan_going_on(const CatalogState& state, const setup::Surroundings& surroundings, bool ends_trial) {
+Result<SetupPlan> plan_passing(const CatalogState& state, const setup::Surroundings& surroundings) {
   if (!state.entries->contains(kWayBackEntry)) return fail(Errc::busy, "another node has ended the trial meanwhile");
   setup::Draft draft(state, surroundings);
-  auto way = fleet::entry_or_empty<WayBack>(*state.entries, kWayBackEntry);
   SetupPlan plan;
-  TRY_STATUS(remove_outgoing(draft, way, plan.changes));
-  TRY_STATUS(set_if_changed(draft, kWayBackEntry, ends_trial ? std::nullopt : std::optional(fleet::to_bytes(way))));
-  if (ends_trial) TRY_STATUS(set_if_changed(draft, setup::kTrialEntry, std::nullopt));
+  StatedSetup stated = stated_in(*state.entries);
+  std::map<std::string, uint64_t> before = setup_hashes(state);
+  std::set<std::string> changed_since;
+  for (const auto& [title, one] : schema_options(*state.schema))
+    if (stated.hashes.contains(title) && stated.hashes[title] != before[title]) changed_since.insert(one.first);
+  // What a person has changed or dropped meanwhile stays so, and shows as a difference.
+  for (const std::string& statement : fleet::entry_or_empty<WayBack>(*state.entries, kWayBackEntry).deferred)
+    if (!changed_since.contains(statement.substr(0, statement.rfind(" WITH "))) && draft.execute(statement))
+      plan.changes.push_back(statement);
+  for (const auto& [title, hash] : setup_hashes(draft.state()))
+    if (stated.hashes.contains(title) && stated.hashes[title] == before[title]) stated.hashes[title] = hash;
+  TRY_STATUS(set_way_back(draft, nullptr));
+  TRY_STATUS(set_if_changed(draft, setup::kTrialEntry, std::nullopt));
+  TRY_STATUS(set_if_changed(draft, kStatedEntry, fleet::to_bytes(stated)));
   return plan_of(state, draft, std::move(plan));
+}
+
+Result<SetupPlan> plan_retiring(const CatalogState& state, const setup::Surroundings& surroundings,
+                                const std::set<std::string>& working) {
+  setup::Draft draft(state, surroundings);
+  SetupPlan plan;
+  StatedSetup stated = stated_in(*state.entries);
+  const std::vector<ingest::MqttRule> rules = ingest::rules_in(*state.entries);
+  const bool was_waiting = !stated.awaited.empty();
+  std::set<std::string> taken_over;  // tables
+  for (const ingest::MqttRule& rule : rules)
+    if (working.contains(rule.filter) && stated.awaited.erase(rule.filter) > 0) taken_over.insert(rule.target());
+  for (const ingest::MqttRule& rule : rules)
+    if (stated.awaited.contains(rule.filter)) taken_over.erase(rule.target());
+  for (const ingest::MqttRule& rule : rules) {
+    const bool is_replaced = taken_over.contains(rule.target()) || (was_waiting && stated.awaited.empty());
+    if (!is_replaced || stated.outgoing.erase(rule.filter) == 0) continue;
+    TRY_STATUS(draft.set(ingest::plan_rule_removal(draft.entries(), rule.filter)));
+    plan.changes.push_back("remove mqtt_rule " + rule.filter);
+  }
+  TRY_STATUS(set_if_changed(draft, kStatedEntry, fleet::to_bytes(stated)));
+  if (state.entries->contains(kWayBackEntry)) {
+    auto way = fleet::entry_or_empty<WayBack>(*state.entries, kWayBackEntry);
+    TRY(const setup::Record record, setup::record_in(*state.entries));
+    add_former_rules(state, draft.state(), record, way);
+    TRY_STATUS(set_way_back(draft, &way));
+  }
+  return plan_of(state, draft, std::move(plan));
+}
+
+StatedSetup stated_in(const CatalogEntries& entries) {
+  return fleet::entry_or_empty<StatedSetup>(entries, kStatedEntry);
 }
 
 std::vector<std::string> differences_from_stated(const CatalogState& state) {
   std::vector<std::string> differences;
   if (!state.entries->contains(kStatedEntry)) return differences;
-  const auto stated = fleet::entry_or_empty<StatedSetup>(*state.entries, kStatedEntry);
+  const StatedSetup stated = stated_in(*state.entries);
+  for (const std::string& filter : stated.outgoing)
+    if (!state.entries->contains(kWayBackEntry) && ingest::find_rule(*state.entries, filter))
+      differences.push_back("mqtt_rule " + filter + " stays until its successor stores a reading");
   const std::map<std::string, uint64_t> hashes = setup_hashes(state);
   for (const auto& [title, hash] : stated.hashes)
     if (const auto found = hashes.find(title); found == hashes.end() || found->second != hash)

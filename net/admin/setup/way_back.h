@@ -2,6 +2,7 @@
 //
 // Always holds for going back
 //   - no table, column, row or backlog is removed, and no revoked access returns
+//   - a shorter retention or TTL takes effect only when the trial has passed
 //   - a rule that a person has changed since stays as it is
 //   - it cannot fail as a whole: what cannot go back stays, and is named
 //
@@ -26,21 +27,24 @@ inline constexpr const char *kStatedEntry = "fleet/stated", *kWayBackEntry = "fl
 struct StatedSetup {
   std::map<std::string, uint64_t> hashes;  // of the settings of rules and tables, by title
   std::set<Fact> access;
+  // Filters of MQTT rules. An outgoing one (see setup::Change) stays while its successors are awaited, because they have stored nothing.
+  std::set<std::string> outgoing = {}, awaited = {};
 };
 void fields_of(Fields& f, StatedSetup& stated);
 
 struct WayBack {
   struct Rule {
     std::string settings;      // JSON, with its secrets; empty: it did not exist
-    Bytes entry;               // of a removed MQTT source, whose client ID is the way to its queue
+    Bytes entry;               // of an MQTT rule, or of a removed source, whose client ID is the way to its queue
     bool was_created = false;  // by a hub's setup
     uint64_t hash = 0;         // as the setup has left it; 0: it has removed it
   };
   std::map<std::string, Rule> rules;          // by title
   std::map<std::string, std::string> schema;  // by title: the ALTER statement that restores the options
   std::set<Fact> added_access;
-  std::set<std::string> outgoing;  // see setup::Change
-  StatedSetup stated;              // by the previous setup
+  std::set<std::string> lost_access;  // in words
+  std::vector<std::string> deferred;  // the ALTER statements that wait for the end of the trial
+  StatedSetup stated;                 // by the previous setup
 };
 void fields_of(Fields& f, WayBack& way);
 
@@ -50,8 +54,12 @@ Status plan_hub_records(const SetupOrder& order, const CatalogState& before, con
 // The plan's notes are the titles of what stays. `queued_sources` may have messages waiting at their brokers.
 Result<SetupPlan> plan_going_back(const CatalogState& state, const setup::Surroundings& surroundings,
                                   const std::set<std::string>& queued_sources, const std::vector<SetEntry>& entries);
-Result<SetupPlan> plan_going_on(const CatalogState& state, const setup::Surroundings& surroundings, bool ends_trial);
+Result<SetupPlan> plan_passing(const CatalogState& state, const setup::Surroundings& surroundings);
+// The awaited rules with the filters `working` have stored readings.
+Result<SetupPlan> plan_retiring(const CatalogState& state, const setup::Surroundings& surroundings,
+                                const std::set<std::string>& working);
 
+StatedSetup stated_in(const CatalogEntries& entries);
 std::vector<std::string> differences_from_stated(const CatalogState& state);
 
 }  // namespace ringlet::http

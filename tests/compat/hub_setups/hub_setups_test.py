@@ -13,7 +13,7 @@ from typing import Any
 from answers import until
 from free_port import free_port
 from hub_kit import Server, basic, start_hub
-from stores import STORES_SETUP, Freezer, Store, closed_port, publishing
+from stores import STORES_SETUP, Freezer, Store, closed_port, open_port, publishing
 from suite import Folder, Outcome, Skip, done, refused, ringlet, run_all, test
 
 SITES = int(os.environ.get("RINGLET_SETUP_SITES", "3"))
@@ -264,14 +264,31 @@ def replaced_key() -> None:
         fleet.wait_for_error("not signed with the key")
 
 
+def closed_targets() -> None:
+    """An alert destination and an uplink that do not answer fail a trial without sending anything, also after a resume"""
+    with new_fleet() as fleet:
+        url = f"http://127.0.0.1:{closed_port(fleet.stack)}"
+        files = {"site0": f'[[alert_destination]]\nname = "ops"\nurl = "{url}/"',
+                 "site1": '[[mqtt_rule]]\nfilter = "a"\nkeyspace = "k"\ntable = "t"\n[[uplink]]\nname = "u"\nformat = "line-protocol"\n'
+                          f'url = "{url}/write?db=a"\ntables = [{{ keyspace = "k", table = "t" }}]'}
+        for revision, (name, text) in enumerate(files.items(), 1):
+            fleet.join(name, *fleet.consent)
+            done(fleet.ask("rollout", "add", fleet.sign(text, revision), "--sites", name))
+        for _ in range(2):
+            until("both stop", lambda: all("cannot connect to" in one["stopped"] for one in fleet.hub.api("rollouts")["rollouts"]))
+            assert fleet.column("setup_revision") == [0, 0]
+            for one in fleet.hub.api("rollouts")["rollouts"]:
+                done(fleet.ask("rollout", "resume", one["id"]))
+
+
 def differing_stores() -> None:
     """Stores with their own brokers, limits and recipients get one file, and a wrong address and a wrong filter stop at the first, without a loss"""
     with new_fleet() as fleet:
         stores = [Store(fleet.stack, fleet.folder, n, fleet.join(f"site{n}", *fleet.consent)) for n in range(SITES)]
-        nowhere = closed_port(fleet.stack)
+        nowhere, mail = closed_port(fleet.stack), open_port(fleet.stack)
 
         def text(topic: str = "cold", port: int = 0) -> str:
-            return STORES_SETUP.replace("TOPIC", topic).replace("MAIL", str(nowhere)) + "".join(store.values(port) for store in stores)
+            return STORES_SETUP.replace("TOPIC", topic).replace("MAIL", str(mail)) + "".join(store.values(port) for store in stores)
 
         def rollout() -> dict[str, Any]:
             return dict(fleet.hub.api("rollouts")["rollouts"][0])
@@ -345,6 +362,7 @@ def earlier_release() -> None:
 
         fleet.hub = EarlierSite(fleet.stack, fleet.folder / "old-hub", "--memory", "128M", "--admin-password-file", fleet.folder / "password")
         site = fleet.join("site", *fleet.consent)
+        refused(fleet.ask("rollout", "add", fleet.sign(valued, 3), "--share", 100, "--trial", "5m"), "too old for trials")
         done(fleet.offer(fleet.sign(valued, 3)))
         until("the site is done", lambda: fleet.hub.api("rollouts")["rollouts"][0]["counts"]["done"] == 1)
         assert site.api("alerts")["rules"][0]["every_seconds"] == 77
@@ -425,6 +443,7 @@ if __name__ == "__main__":
     if sys.argv[1:]:  # the group fleet names these slow ones
         test(taken_over_box)
         test(owner_keeps_control)
+        test(closed_targets)
         test(differing_stores)
         test(ring_goes_back)
         test(earlier_release)

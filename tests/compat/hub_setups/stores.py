@@ -49,6 +49,10 @@ def closed_port(stack: contextlib.ExitStack) -> int:
     return int(reserved.getsockname()[1])
 
 
+def open_port(stack: contextlib.ExitStack) -> int:
+    return int(stack.enter_context(socket.create_server(("127.0.0.1", 0), backlog=1024)).getsockname()[1])
+
+
 class Freezer:
     """It publishes at QoS 1, so `sent` counts what the broker has accepted."""
 

@@ -179,15 +179,18 @@ std::string without_site(const std::string& reason) {
 
 std::string reason_to_stop(const Rollout& rollout, std::span<const RolloutSite> sites) {
   if (!rollout.stopped.empty()) return rollout.stopped;
-  uint64_t begun = 0, failed = 0;
+  uint64_t begun = 0, failed = 0, silent = 0;
   for (const RolloutSite& site : sites) {
     if (site.round != rollout.round) continue;
     if (site.trial.phase == HubTrial::Phase::failed) return kFailedSite + site.name + " " + site.detail;
     ++begun;
     if (site.has_failed()) ++failed;
+    if (site.is_silent) ++silent;
   }
   if (failed * 100 <= rollout.max_failed * begun) return "";
-  return grouped(failed) + " of " + counted(begun, "site") + " that began to install it failed or stayed silent";
+  std::string outcome = silent == 0 ? " could not install it" : " fell silent while installing it";
+  if (silent > 0 && silent < failed) outcome = " could not install it or fell silent";
+  return (begun == 1 ? "the first site" : grouped(failed) + " of " + counted(begun, "site")) + outcome;
 }
 
 }  // namespace ringlet

@@ -1,4 +1,4 @@
-// A box that takes over from a backup keeps the lowest acceptable revision, and applies that one again.
+// A box that takes over from a backup keeps its revision without the checksum, so it can apply that one again.
 #include "core/features/fleet/updates/setup_plan.h"
 
 #include <algorithm>
@@ -36,7 +36,8 @@ void fields_of(Fields& f, SiteSetupRecord& record) {
 EntryKind site_setup_entries() {
   const auto restore = [](const EntryRestore& r) {
     const auto saved = fleet::entry_or_empty<SiteSetupRecord>(r.backup, kSiteSetupEntry);
-    const SiteSetupRecord record{.begun = saved.begun,
+    const SiteSetupRecord record{.applied = r.takes_over && r.active >= kSigningKeysFormat ? saved.applied : 0,
+                                 .begun = saved.begun,
                                  .keys = r.active >= kSigningKeysFormat ? saved.keys : SiteKeys{}};
     if (record != SiteSetupRecord{} && !r.existing.contains(kSiteSetupEntry) && r.active >= fleet::kManagedSitesFormat)
       r.changes.emplace_back(SetEntry{kSiteSetupEntry, fleet::to_bytes(record)});
@@ -84,7 +85,8 @@ InstallStep judge_setup(const Result<UpdateManifest>& setup, const std::string& 
   if (!setup) return {rejected, setup.error().detail};
   if (!setup->is_for(site)) return {rejected, "revision " + setup->version + " is not signed for the site " + site};
   if (setup->built_s == record.applied && setup->parts.front().sha256 == record.sha256) return {done};
-  if (setup->built_s <= record.applied || setup->built_s < record.begun)
+  const bool is_restored = setup->built_s == record.applied && record.applied > 0 && record.sha256.empty();
+  if ((setup->built_s <= record.applied && !is_restored) || setup->built_s < record.begun)
     return {rejected, "revision " + setup->version + " is not newer than this site's revision " +
                           std::to_string(std::max(record.applied, record.begun)) + "; sign the file with a higher one"};
   return {};

@@ -9,9 +9,11 @@
 
 #include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/updates/signing_keys.h"
+#include "core/features/fleet/updates/target_tests.h"
 #include "core/features/health/health_monitor.h"
 #include "core/features/ingest/service/mqtt_ingest.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "core/features/ingest/service/rule_trial.h"
 
 namespace ringlet {
 namespace {
@@ -82,7 +84,8 @@ TrialFacts SetupTrial::facts() const {
 
 std::function<Bytes(const setup::Change&)> SetupTrial::prepare(SiteTrial trial, const SiteSetupRecord& record) const {
   trial.key = key_fingerprint(record.keys.current);
-  if (SiteTrial running = stored(); !running.id.empty() && running.failure.empty()) {
+  SiteTrial running = stored();
+  if (!running.id.empty() && running.failure.empty()) {
     trial.baseline = std::move(running.baseline);
     trial.previous_revision = running.key == trial.key ? running.previous_revision : 0;
     trial.previous_sha256 = running.previous_sha256;
@@ -91,28 +94,35 @@ std::function<Bytes(const setup::Change&)> SetupTrial::prepare(SiteTrial trial, 
     trial.previous_sha256 = record.sha256;
     for (const fleet::SiteFinding& finding : facts().findings) trial.baseline.findings.insert(finding.code);
     for (const auto& [name, flow] : flows_)
-      if (const auto pause_s = flow.usual_pause_s(node_.env().clock.now());
-          pause_s && (node_.is_alone() || !name.starts_with(rule_flow(""))))
-        trial.baseline.expected.push_back({{name}, *pause_s});
+      if (flow.last() && (node_.is_alone() || !name.starts_with(rule_flow(""))))
+        trial.baseline.flowing[name] = flow.usual_pause_s(node_.env().clock.now()).value_or(0);
+    trial.baseline.targets = std::move(running.baseline.targets);
   }
-  return [trial = std::move(trial)](const setup::Change& change) {
+  return [trial = std::move(trial), is_alone = node_.is_alone()](const setup::Change& change) {
     SiteTrial begun = trial;
-    std::set<std::string>& sections = begun.baseline.sections;
-    sections.insert(change.sections.begin(), change.sections.end());
-    const bool can_stop_readings =
-        sections.contains("mqtt_source") || sections.contains("mqtt_rule") || sections.contains("table");
-    begun.baseline.expected = flows_after(trial.baseline.expected, change);
-    if (!can_stop_readings) begun.baseline.expected.clear();
+    begun.baseline = baseline_for(trial.baseline, change, is_alone);
     return fleet::to_bytes(begun);
   };
 }
 
 Task<void> SetupTrial::run() {
-  if (client_.site().empty() && stored().id.empty()) co_return;
-  count_readings();
+  if (!client_.site().empty() || !stored().id.empty()) count_readings();
   co_await turn.acquire();
+  if (!task().is_stopping()) co_await retire_replaced_rules();
   if (!task().is_stopping()) co_await judge();
   turn.release();
+}
+
+// After an error, the next run tries again.
+Task<void> SetupTrial::retire_replaced_rules() {
+  auto* const applier = node_.find_service<setup::Applier>();
+  if (applier == nullptr) co_return;
+  std::set<std::string> working = applier->awaited_rules();
+  const auto& messages = node_.service<ingest::MqttIngest>();
+  std::erase_if(working,
+                [&messages](const std::string& filter) { return messages.counts_of({.filter = filter}).stored == 0; });
+  if (working.empty()) co_return;
+  if (co_await applier->retire_for(std::move(working)) && id_.empty() && client_.is_reporter()) client_.report_soon();
 }
 
 // An error is not final, because the next run comes to the same verdict.
@@ -120,18 +130,24 @@ Task<void> SetupTrial::judge() {
   SiteTrial trial = stored();
   auto* const applier = node_.find_service<setup::Applier>();
   const bool is_reporter = client_.is_reporter();
+  auto& targets = node_.service<TargetTests>();
+  auto& rules = node_.service<ingest::RuleTrial>();
   if (trial.id.empty() || !trial.failure.empty() || applier == nullptr) {
+    targets.begin({});
+    rules.forget();
     if (!std::exchange(id_, "").empty() && is_reporter) client_.report_soon();  // another node has ended it
     co_return;
   }
   if (std::exchange(id_, trial.id) != trial.id) {
     began_at_ = node_.env().clock.now();
     order_.reset();
-    has_outgoing_ = true;
+    targets.begin(trial.baseline.targets);
     if (is_reporter) client_.report_soon();
   }
   const TrialOrder order = order_.value_or(TrialOrder{trial.ordered_s});
   TrialFacts now = facts();
+  now.fault = rules.fault();
+  targets.add_outcomes(now);
   if (!is_reporter || !client_.is_joined()) {
     heard_at_ = node_.env().clock.now();
     now.unheard = {};
@@ -151,14 +167,12 @@ Task<void> SetupTrial::judge() {
   if (verdict.kind == TrialVerdict::Kind::running) {
     const bool is_due = now.elapsed >= seconds(static_cast<int64_t>(length.seconds));
     if (std::exchange(progress_, verdict.reason) != verdict.reason && is_due && is_reporter) client_.report_soon();
-    if (has_outgoing_ && have_successors_delivered(trial.baseline, now))
-      has_outgoing_ = !co_await applier->go_on(false);
     co_return;
   }
   const bool has_passed = verdict.kind == TrialVerdict::Kind::passed;
   Status ended;
   if (has_passed)
-    ended = co_await applier->go_on(true);
+    ended = co_await applier->end_trial();
   else
     ended = co_await go_back(trial, verdict.reason);
   if (!ended) {
@@ -166,7 +180,11 @@ Task<void> SetupTrial::judge() {
     co_return;
   }
   id_.clear();
+  rules.forget();
   if (has_passed) node_.env().log.info("setup", "revision " + std::to_string(trial.revision) + " has passed its trial");
+  if (const std::set<std::string> awaited = applier->awaited_rules(); has_passed && !awaited.empty())
+    node_.env().log.info("setup", "replaced MQTT rules stay until these have stored a reading: " +
+                                      in_a_row(std::vector<std::string>(awaited.begin(), awaited.end())));
   client_.report_soon();
 }
 
@@ -177,7 +195,7 @@ Task<Status> SetupTrial::go_back(SiteTrial trial, std::string reason) {
     record.applied = trial.previous_revision;
     record.sha256 = trial.previous_sha256;
   }
-  trial.baseline = {};
+  trial.baseline = {.targets = std::move(trial.baseline.targets)};
   trial.failure = fleet::limited_text(reason, kUpdateDetailBytesMax);
   std::vector<SetEntry> entries{{kSiteSetupEntry, fleet::to_bytes(record)},
                                 {setup::kTrialEntry, fleet::to_bytes(trial)}};
@@ -187,7 +205,8 @@ Task<Status> SetupTrial::go_back(SiteTrial trial, std::string reason) {
   kept_ = kept.empty() ? "" : " except for " + kept.front() + more;
   node_.env().log.warning("setup",
                           kWentBack + std::to_string(trial.revision) + " of the hub's setup, because " + trial.failure);
-  if (!kept.empty()) node_.env().log.warning("setup", "going back could lose data, so these stay: " + in_a_row(kept));
+  if (!kept.empty())
+    node_.env().log.warning("setup", "going back could lose data or revive access, so these stay: " + in_a_row(kept));
   co_return Status{};
 }
 

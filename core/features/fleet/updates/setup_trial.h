@@ -3,6 +3,7 @@
 // Always holds
 //   - the catalog has the trial, so it begins again after a restart or on another node
 //   - any node can fail it, but only the one that reports to the hub lets it pass
+//   - a replaced MQTT rule stays until its successors have stored readings, however long after the trial that is
 //   - the site needs no hub to go back
 //   - a hub can shorten a trial or fail it, but cannot undo a setup that has passed
 // On shard 0's executor.
@@ -35,6 +36,7 @@ class SetupTrial final : public PeriodicService {
 
  private:
   Task<void> run() override;
+  Task<void> retire_replaced_rules();
   Task<void> judge();
   Task<Status> go_back(SiteTrial trial, std::string reason);
   void count_readings();
@@ -47,7 +49,6 @@ class SetupTrial final : public PeriodicService {
   std::string id_, progress_;
   Instant began_at_{}, heard_at_{};
   std::optional<TrialOrder> order_;
-  bool has_outgoing_ = false;
   std::string kept_;  // what the last return has left in place
 };
 

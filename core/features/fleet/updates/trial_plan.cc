@@ -84,7 +84,8 @@ TrialVerdict judge_flow(const ExpectedFlow& expected, const TrialLength& length,
   const std::string& flow = *expected.flows.begin();
   if (pause > patience)
     return {failed, flow + " has stored no reading for " + span_text(pause) +
-                        (has_outgoing && !last ? ", while " + expected.outgoing + " has" : ", after a steady flow")};
+                        (has_outgoing && !last ? ", although readings still arrive for " + expected.outgoing
+                                               : ", after a steady flow")};
   if (last && *last >= std::max(kTrialSettlesIn, Duration{facts.elapsed.nanos / 2})) return {passed};
   return {running, "waiting until " + flow + " stores readings"};
 }
@@ -99,6 +100,42 @@ std::set<std::string> successors_of(const std::string& flow, const std::vector<s
 struct FlowGroup {
   std::vector<std::string> added, removed;
 };
+
+// A rule without a table can fill any table of its keyspace.
+bool fills(const ingest::MqttRule& rule, const std::string& table) {
+  return rule.table.empty() ? table.starts_with(rule.keyspace + '.') : rule.target() == table;
+}
+
+// An alert must not be left without readings. `had` and `has` are all rules before and after the change.
+void watch_alerted_table(const std::string& table, const std::string& alert, const std::vector<ingest::MqttRule>& had,
+                         const std::vector<ingest::MqttRule>& has, bool knows_all_flows, TrialBaseline& baseline) {
+  const auto has_delivered = [&](const ingest::MqttRule& rule) {
+    return !knows_all_flows || baseline.flowing.contains(rule_flow(rule.filter));
+  };
+  std::set<std::string> remaining, added;
+  for (const ingest::MqttRule& rule : has) {
+    if (!fills(rule, table)) continue;
+    remaining.insert(rule.filter);
+    const auto former = std::ranges::find(had, rule.filter, &ingest::MqttRule::filter);
+    if (former == had.end() || !fills(*former, table))
+      added.insert(rule_flow(rule.filter));
+    else if (has_delivered(rule))
+      return;
+  }
+  for (const ingest::MqttRule& rule : had) {
+    if (!fills(rule, table) || remaining.contains(rule.filter)) continue;
+    const auto mover = std::ranges::find_if(has, [&](const ingest::MqttRule& other) {
+      return !fills(other, table) && std::ranges::count(had, other) == 0 &&
+             ingest::filters_overlap(other.filter, rule.filter);
+    });
+    if (!added.empty()) {
+      if (mover != has.end()) baseline.expected.push_back({added, 0, rule_flow(mover->filter)});
+    } else if (mover != has.end() || (has_delivered(rule) && !rule.table.empty())) {
+      baseline.fault = "the alert " + alert + " would get no more readings: " + rule_flow(rule.filter) +
+                       " no longer fills " + table + "; change or remove the alert too";
+    }
+  }
+}
 
 }  // namespace
 
@@ -159,6 +196,29 @@ std::vector<ExpectedFlow> flows_after(const std::vector<ExpectedFlow>& before, c
   return after;
 }
 
+TrialBaseline baseline_for(TrialBaseline before, const setup::Change& change, bool knows_all_flows) {
+  TrialBaseline baseline{.findings = std::move(before.findings),
+                         .sections = change.sections,
+                         .flowing = std::move(before.flowing),
+                         .targets = change.targets};
+  // Going back leaves new targets in place, so they are no change when the setup is tried again.
+  for (const std::string& title : before.targets)
+    if (change.titles.contains(title)) baseline.targets.insert(title);
+  if (!change.sections.contains("mqtt_source") && !change.sections.contains("mqtt_rule") &&
+      !change.sections.contains("table"))
+    return baseline;
+  std::vector<ExpectedFlow> steady;
+  for (const auto& [flow, pause_s] : baseline.flowing)
+    if (pause_s > 0) steady.push_back({{flow}, pause_s});
+  baseline.expected = flows_after(steady, change);
+  const std::vector<ingest::MqttRule> had = ingest::rules_in(change.before);
+  std::vector<ingest::MqttRule> has = ingest::rules_in(change.after);
+  std::erase_if(has, [&change](const ingest::MqttRule& rule) { return change.outgoing.contains(rule.filter); });
+  for (const auto& [table, alert] : change.alerts)
+    watch_alerted_table(table, alert, had, has, knows_all_flows, baseline);
+  return baseline;
+}
+
 TrialLength trial_length(std::optional<uint64_t> ordered_s, uint64_t report_s) {
   const uint64_t silence_s = std::max((3 * report_s) + 5, kSilenceSecondsMin);
   if (ordered_s) return {*ordered_s, std::max(*ordered_s, kPatienceSecondsMin), silence_s};
@@ -168,11 +228,13 @@ TrialLength trial_length(std::optional<uint64_t> ordered_s, uint64_t report_s) {
 TrialVerdict judge_trial(const TrialBaseline& baseline, const TrialLength& length, const TrialFacts& facts) {
   using enum TrialVerdict::Kind;
   if (length.seconds == 0) return {passed};
+  if (!baseline.fault.empty()) return {failed, baseline.fault};
+  if (!facts.fault.empty()) return {failed, facts.fault};
   for (const fleet::SiteFinding& finding : facts.findings)
     if (is_new_warning(baseline, finding)) return {failed, "it reports " + warning_text(finding)};
   if (facts.unheard > whole_seconds(length.silence_s))
     return {failed, "it has not reached the hub for " + span_text(facts.unheard)};
-  std::string awaited;
+  std::string awaited = facts.awaited;
   for (const ExpectedFlow& expected : baseline.expected) {
     TrialVerdict verdict = judge_flow(expected, length, facts);
     if (verdict.kind == failed) return verdict;
@@ -191,16 +253,6 @@ TrialVerdict judge_trial(const TrialBaseline& baseline, const TrialLength& lengt
   return {awaited.empty() ? passed : running, awaited};
 }
 
-bool have_successors_delivered(const TrialBaseline& baseline, const TrialFacts& facts) {
-  bool has_outgoing = false;
-  for (const ExpectedFlow& expected : baseline.expected) {
-    if (expected.outgoing.empty()) continue;
-    if (!last_delivery(expected.flows, facts)) return false;
-    has_outgoing = true;
-  }
-  return has_outgoing;
-}
-
 void fields_of(Fields& f, SiteTrial& trial) {
   f.version(1);
   f(trial.id, trial.revision, trial.previous_revision, trial.previous_sha256, trial.key, trial.failure);
@@ -209,6 +261,8 @@ void fields_of(Fields& f, SiteTrial& trial) {
     f(expected.flows, expected.pause_s, expected.outgoing);
     f.require(expected.pause_s <= UINT32_MAX);
   });
+  f(trial.baseline.flowing, trial.baseline.targets, trial.baseline.fault);
+  for (const auto& [flow, pause_s] : trial.baseline.flowing) f.require(pause_s <= UINT32_MAX);
   f.trailing(trial.ordered_s);
   f.require(trial.ordered_s.value_or(0) <= kTrialSecondsMax);
 }

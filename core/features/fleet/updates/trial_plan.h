@@ -3,6 +3,7 @@
 // Always holds
 //   - only a warning that is new, and that the change can have caused, fails a trial
 //   - a trial passes only after each flow of readings that should continue has delivered in its second half
+//   - a setup that interrupts a trial is compared with the last one that has passed
 //   - a flow that is silent for longer than the patience fails it, so no trial waits for ever
 //
 // The catalog entry "fleet/trial", version 1, from format version 5 on: as the field function lists it (core/base/fields.h).
@@ -65,14 +66,21 @@ struct TrialBaseline {
   std::set<std::string> findings;  // codes, each of which may be followed by a slash and a subject
   std::vector<ExpectedFlow> expected = {};
   std::set<std::string> sections = {};  // that a setup has changed, or one of the following
+  // Of a site's own trial:
+  std::map<std::string, uint64_t> flowing = {};  // what had delivered before: its usual pause in seconds, or 0
+  std::set<std::string> targets = {};            // see setup::Change
+  std::string fault = {};                        // that the change itself shows
 };
 inline constexpr const char *kUnknownSections = "setup", *kFirmwareSection = "firmware";
+// Fills in what depends on the change. `knows_all_flows`: no other node can have stored readings.
+TrialBaseline baseline_for(TrialBaseline before, const setup::Change& change, bool knows_all_flows);
 
 struct TrialFacts {
   Duration elapsed{}, unheard{};  // since the trial began, and since the last exchange with the hub
   std::vector<fleet::SiteFinding> findings = {};
   std::vector<fleet::SiteFinding> doubts = {};     // which either end or become findings
   std::map<std::string, Duration> delivered = {};  // by flow: when it last did, counted from the beginning
+  std::string fault = {}, awaited = {};            // what fails the trial at once, and what it must wait for
 };
 
 struct TrialVerdict {
@@ -81,7 +89,6 @@ struct TrialVerdict {
   std::string reason = {};  // of a failure, or what a trial waits for
 };
 TrialVerdict judge_trial(const TrialBaseline& baseline, const TrialLength& length, const TrialFacts& facts);
-bool have_successors_delivered(const TrialBaseline& baseline, const TrialFacts& facts);  // of all outgoing rules
 
 // A site's trial of a setup. After a failure it stays until the next setup, so that a restart does not hide the reason.
 struct SiteTrial {

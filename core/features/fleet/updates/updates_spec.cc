@@ -6,6 +6,8 @@
 #include "core/features/fleet/updates/rollouts.h"
 #include "core/features/fleet/updates/site_setups.h"
 #include "core/features/fleet/updates/site_updates.h"
+#include "core/features/fleet/updates/target_tests.h"
+#include "core/features/ingest/service/rule_trial.h"
 
 namespace ringlet {
 namespace {
@@ -24,6 +26,8 @@ void add_updates(Node& node, const FeatureContext& context) {
   client.update_status = [&updates] { return updates.status(); };
   client.on_offer = std::bind_front(&SiteUpdates::take_offer, &updates);
   if (context.options.hub_setup_key.empty()) return;
+  node.add_service(std::make_unique<ingest::RuleTrial>(node, node.service<ingest::Ingest>()));
+  node.add_service(std::make_unique<TargetTests>(node, context.options.dial_uplink));
   node.add_service(std::make_unique<SetupTrial>(node));
   auto& setups = node.add_service(
       std::make_unique<SiteSetups>(node, context.options.hub_setup_key, context.options.hub_offline_key));

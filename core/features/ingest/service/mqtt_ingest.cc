@@ -11,6 +11,7 @@
 #include "core/catalog/entry_limits.h"
 #include "core/features/ingest/limits.h"
 #include "core/features/ingest/mqtt/twin_names.h"
+#include "core/features/ingest/service/rule_trial.h"
 #include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/node/node.h"
@@ -82,6 +83,8 @@ std::vector<std::string> MqttIngest::suggestions() {
 Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& publisher, size_t& done,
                                TopicMemory* memory) {
   const Rules current = rules();
+  auto* const trial = node_.find_service<RuleTrial>();
+  const auto proven = trial == nullptr ? nullptr : trial->proven();
   MessageSource source(messages, *current, publisher.source);
   Writer writer = publisher.writer;
   writer.level = source.level();
@@ -90,10 +93,14 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
+  if (proven) {
+    Status rescued = co_await trial->store_rejected(*proven, *current, messages, publisher, writer, done);
+    if (stored) stored = std::move(rescued);
+  }
   if (memory != nullptr) co_await memory->remember(messages.first(done));
   const Instant now = node_.env().clock.now();
   for (const auto& [index, clues] : source.clues()) {
-    if (index >= done || current != rules_) continue;
+    if (index >= done || current != rules_ || messages[index].rule >= current->size()) continue;
     const MqttRule& rule = (*current)[messages[index].rule];
     const std::string& topic = messages[index].topic;
     suggestions_[rule.filter].note(rule.source_column.empty() ? topic : publisher.source + '/' + topic, clues, now);

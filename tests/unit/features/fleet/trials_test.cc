@@ -56,8 +56,8 @@ TEST_SUITE("trials") {
       CHECK_EQ(to_hex(fleet::to_bytes(record)), hex);
       CHECK_EQ(to_hex(fleet::to_bytes(fleet::from_bytes<T>(fleet::to_bytes(record)).value())), hex);
     };
-    check(SiteTrial{"i", 2, 3, {{"f"}, {{{"a"}, 4, "o"}}, {"s"}}, 1, "p", "k", "w"},
-          "01016902010170016b01770101660101730101016104016f03");
+    check(SiteTrial{"i", 2, 3, {{"f"}, {{{"a"}, 4, "o"}}, {"s"}, {{"l", 5}}, {"t"}, "x"}, 1, "p", "k", "w"},
+          "01016902010170016b01770101660101730101016104016f01016c05010174017803");
     check(SiteSetupRecord{1, 2, "s", {"c", "n", {"r"}, {{"o", 3}}}}, "02010201730163016e01017201016f03");
     check(fleet::ReportAnswer{.trials = {{"i", {5, true}}}}, "0400000000000000000001016901010500");
     const Bytes report = fleet::to_bytes(fleet::SiteReport{.setup_details = SetupDetails{true, "d", "k", true}});
@@ -114,6 +114,31 @@ TEST_SUITE("trials") {
     CHECK(expected({"clod/+", "doors/+"}) == std::set{rule_flow("clod/+")});
     CHECK(expected({"cold/+"}) == std::set{rule_flow("cold/+")});
     CHECK(expected({"door/+"}).empty());
+  }
+
+  TEST_CASE("a trial fails if an alert's table loses the rule that was filling it") {
+    const auto fault = [](const std::vector<std::string>& filters, const char* flowing, const char* moved = nullptr) {
+      const CatalogEntries before = entries_with({"cold/+", "door/+"});
+      CatalogEntries after = entries_with(filters);
+      if (moved != nullptr)
+        after[std::string(ingest::kMqttEntryPrefix) + moved] = ingest::encode_rule({.keyspace = "k", .table = "other"});
+      const setup::Change change{before, after, {"mqtt_rule"}, {}, {}, {}, {{"k.t", "warm"}}};
+      return baseline_for({.flowing = {{rule_flow(flowing), 0}}}, change, true).fault;
+    };
+    CHECK(fault({"door/+"}, "cold/+", "cold/+").starts_with("the alert warm would get no more readings"));
+    CHECK(fault({}, "cold/+").contains("cold/+ no longer fills k.t"));
+    CHECK(fault({"door/+"}, "door/+", "cold/+").empty());
+    CHECK(fault({"cool/+"}, "cold/+").empty());
+    CHECK(fault({}, "none").empty());
+  }
+
+  TEST_CASE("a box that has taken over can apply its revision again, but no older one") {
+    const auto state = [](uint64_t revision) {
+      return judge_setup(UpdateManifest{.built_s = revision, .parts = {{.sha256 = "s"}}, .sites = {"*"}}, "north",
+                         {5, 5})
+          .state;
+    };
+    CHECK((state(5) == UpdateState::offered && state(4) == UpdateState::rejected));
   }
 
   TEST_CASE("a hub tries firmware and the sites of earlier releases, and widens only after a pass") {

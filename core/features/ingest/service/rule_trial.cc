@@ -1,0 +1,100 @@
+// Withholding the acknowledgement would not do: devices at QoS 0 keep nothing, and later messages would wait.
+#include "core/features/ingest/service/rule_trial.h"
+
+#include <utility>
+
+#include "core/base/numbers.h"
+#include "core/node/node.h"
+
+namespace ringlet::ingest {
+
+CatalogEntries ProvenRules::applied_to(CatalogEntries entries) const {
+  for (const auto& [filter, entry] : former) {
+    const std::string name = std::string(kMqttEntryPrefix) + filter;
+    if (entry.empty())
+      entries.erase(name);
+    else
+      entries[name] = entry;
+  }
+  return entries;
+}
+
+void fields_of(Fields& f, ProvenRules& proven) {
+  f.version(1);
+  f(proven.former);
+}
+
+std::shared_ptr<const RuleTrial::Proven> RuleTrial::proven() {
+  if (entries_ == node_.catalog().entries()) return proven_;
+  entries_ = node_.catalog().entries();
+  proven_.reset();
+  const auto entry = entries_->find(kProvenRulesEntry);
+  if (entry == entries_->end()) return proven_;
+  const auto fields = [](Fields& f, ProvenRules& proven) { fields_of(f, proven); };
+  if (const auto differing = decode_record<ProvenRules>(entry->second, fields, "the proven MQTT rules"))
+    proven_ = std::make_shared<const Proven>(Proven{*differing, rules_in(differing->applied_to(*entries_))});
+  return proven_;
+}
+
+RuleTrial::Tally& RuleTrial::tally_of(const MqttRule& rule) {
+  Tally& tally = tallies_[rule.filter];
+  if (tally.rule != rule) tally = {rule};
+  return tally;
+}
+
+Task<Status> RuleTrial::store_rejected(const Proven& proven, std::span<const MqttRule> tried,
+                                       std::span<Message> messages, const Publisher& publisher, Writer writer,
+                                       size_t& done) {
+  std::vector<size_t> places;
+  std::vector<Message> again;
+  std::vector<Tag> scratch;
+  for (size_t i = 0; i < done; ++i) {
+    const Message& message = messages[i];
+    if (!message.rejection || message.is_skipped || message.rule >= tried.size() ||
+        !proven.differing.former.contains(tried[message.rule].filter))
+      continue;
+    if (rule_for(proven.rules, publisher.source, message.topic, scratch) == nullptr) {
+      ++tally_of(tried[message.rule]).lost;
+      continue;
+    }
+    places.push_back(i);
+    again.push_back(message);
+  }
+  if (again.empty()) co_return Status{};
+  MessageSource source(again, proven.rules, publisher.source);
+  writer.level = source.level();
+  Status stored = co_await ingest_.store(source, writer);
+  if (source.committed() < places.size()) done = places[source.committed()];
+  for (size_t i = 0; i < source.committed(); ++i) {
+    Message& message = messages[places[i]];
+    if (again[i].rejection || !message.rejection) continue;
+    ++tally_of(tried[message.rule]).rescued;
+    ingest_.kept_rejections().add(
+        {.protocol = Protocol::mqtt,
+         .at = node_.env().clock.wall(),
+         .table = tried[message.rule].target(),
+         .client_id = publisher.client_id,
+         .role = writer.identity.name,
+         .address = writer.address,
+         .topic = message.topic,
+         .payload = message.payload,
+         .reason = "stored by the previous rule, because the one on trial rejected it: " + message.rejection->detail,
+         .payload_bytes = message.payload_bytes});
+    message = std::move(again[i]);
+    message.rule = SIZE_MAX;
+  }
+  co_return stored;
+}
+
+std::string RuleTrial::fault() const {
+  for (const auto& [filter, tally] : tallies_) {
+    if (find_rule(*node_.catalog().entries(), filter) != tally.rule) continue;
+    const std::string outcome = tally.lost > 0 ? counted(tally.lost, "message") + " that no previous rule takes"
+                                               : counted(tally.rescued, "message") + " that the previous rule stored";
+    return "the MQTT rule " + filter + (tally.lost > 0 ? " has rejected and lost " : " has rejected ") + outcome +
+           "; `ringlet mqtt rejected` at the site shows why";
+  }
+  return "";
+}
+
+}  // namespace ringlet::ingest
