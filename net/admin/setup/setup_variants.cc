@@ -65,8 +65,8 @@ Result<CheckedVariants> check_variants(const SetupTemplate& read, const std::vec
     if (const auto missing = std::ranges::find_if(values.used, lacks);
         site.ends_with('*') && missing != values.used.end() && values.sites.size() + values.patterns.size() > 0) {
       checked.notes.push_back("\"" + *missing + "\" has no default, so a site " +
-                              (site == "*" ? "" : "that matches " + site + " and is ") +
-                              "without a value of its own will reject the file");
+                              (site == "*" ? "" : "that matches " + site + ' ') +
+                              "will reject the file unless it has a value of its own");
       continue;
     }
     ++checked.count;

@@ -169,6 +169,7 @@ void add_lost_access(const CatalogState& before, const CatalogState& after, WayB
     const auto found = lost.find(one.first);
     if (found != lost.end() && found->second == one.second) lost.erase(found);
   }
+  std::erase_if(lost, [&way](const auto& one) { return way.added_access.contains(one.first); });
   if (lost.empty()) return;
   for (const ApiToken& token : tokens_in(*before.entries))
     if (lost.erase(fact_of({"token", token.hash})) > 0) way.lost_access.insert("the revoked token " + token.name);

@@ -277,7 +277,7 @@ def closed_targets() -> None:
         for _ in range(2):
             until("both stop", lambda: all("cannot connect to" in one["stopped"] for one in fleet.hub.api("rollouts")["rollouts"]))
             assert fleet.column("setup_revision") == [0, 0]
-            for one in fleet.hub.api("rollouts")["rollouts"]:
+            for one in reversed(fleet.hub.api("rollouts")["rollouts"]):  # a later one would replace a stopped one
                 done(fleet.ask("rollout", "resume", one["id"]))
 
 

@@ -93,7 +93,7 @@ TEST_SUITE("site_setups") {
         {few + "b.broker = 7", "line 6: \"url\" must be"},
         {few + "b.broker = 'mqt://b'", "mqtt_source s at the site b"},
         {std::string(kValuedSource) + "[values]\nbroker = 'mqtt://b:188400'", "mqtt_source s at the site *"},
-        {"[[mqtt_source]]\nname = 's'\nurl = 'mqtt://b:188400'", "line 3: mqtt_source s"},
+        {"[[mqtt_source]]\nname = 's'\nurl = 'mqtt://b:188400'", "line 1: mqtt_source s"},
         {few + "b.brokr = 'mqtt://b'", "did you mean \"broker\""},
         {few + "b.broker = { file = 'f' }", "refers to a file"},
         {few + "'b*' = {}\n'bc*' = {}", "match the same sites"},

@@ -184,9 +184,10 @@ void MqttSources::pace(Slot& slot) const {
 void MqttSources::follow_rules(std::vector<MqttRule> rules) {
   for (auto& [name, slot] : slots_) {
     const std::vector<MqttRule> its_rules = rules_of_source(rules, name);
-    slot.filters = subscriptions_for(its_rules);
+    // A renamed source begins without rules. Its former name accounts for the queue.
+    const bool had_rules = !std::exchange(slot.filters, subscriptions_for(its_rules)).empty();
     slot.scopes = scopes_of(its_rules);
-    if (slot.is_removed || (slot.last_ping && slot.last_ping->ends_session)) continue;
+    if (!had_rules || slot.is_removed || (slot.last_ping && slot.last_ping->ends_session)) continue;
     if (drops_queued_topics(slot.source.session.filters, rules_of_source(rules_, name), its_rules))
       give_up_queue(slot, "lost a rule", false);
   }
