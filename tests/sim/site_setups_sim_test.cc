@@ -18,7 +18,10 @@ struct RecordingApplier final : setup::Applier {
   Task<Result<std::vector<std::string>>> go_back(std::vector<SetEntry> /*entries*/) override {
     co_return invalid("it begins no trial");
   }
-  Task<Status> go_on(bool /*ends_trial*/) override { co_return invalid("it begins no trial"); }
+  std::set<std::string> awaited_rules() override { return {}; }
+  Task<Status> retire_for(std::set<std::string> /*working*/) override { co_return invalid("it replaces no rule"); }
+  Task<Status> end_trial() override { co_return invalid("it begins no trial"); }
+  Task<Status> reach_destination(std::string /*name*/) override { co_return invalid("it begins no trial"); }
   std::vector<std::string> differences() override { return {}; }
   std::string exported() const override { return ""; }
   std::string problem() const override { return ""; }
