@@ -1,7 +1,7 @@
 // The messages for a feature or a node that does not match the active version.
 //
 // tests/tidy compares this checksum with the versions in core/FORMATS.md, so that no format changes without a look at kNewestFormat.
-// stored formats: 5a2fbc2c
+// stored formats: 673ccf75
 #include "core/catalog/format_version.h"
 
 namespace ringlet {
