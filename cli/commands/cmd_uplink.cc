@@ -352,6 +352,7 @@ int check_target(const UplinkWork& work) {
       return fail_with({Errc::invalid,
                         "the check of the target failed for " +
                             tables_where(json, "result", "unreachable", "to_table") + ": " +
+                            (check.value("detail", "").starts_with("cannot connect") ? "unreachable: " : "") +
                             printable(check.value("detail", "")),
                         {}});
   return kDone;
