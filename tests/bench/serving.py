@@ -29,9 +29,9 @@ ANALYTICS = {"scan": "SELECT count(*) FROM bench.kv", "export": "SELECT * FROM b
 STEADY = ("--connections", 8, "--rate", 5000)
 LOADS: dict[str, tuple[str, tuple[object, ...]]] = {
     "one client's reads a second": ("requests_per_second", ("--connections", 1)),
-    "eight clients' writes a second": ("requests_per_second", ("--connections", 8, "--op", "write", "--table", "written")),
     "p99 at 5,000 reads a second, us": ("p99_of_tenths_us", STEADY),
     "p99 with bursts of ten times that, us": ("p99_us", (*STEADY, "--burst", 10)),
+    "eight clients' writes a second": ("requests_per_second", ("--connections", 8, "--op", "write", "--table", "written")),  # last: it leaves merges behind
 }
 
 
