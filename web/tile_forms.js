@@ -227,7 +227,12 @@ export async function displayLinksDialog() {
   const made = form("Display links", parts, "Create link", async () => {
     const { token, warnings = [] } = await ask(linksPath, {
       name: name.value(),
-      only: only.value() ? only.value().split(/\s*(?<!\\),\s*/).map((pair) => pair.replace(/\\(.)/g, "$1")) : [],
+      only: only.value()
+        ? only
+            .value()
+            .split(/\s*(?<!\\),\s*/)
+            .map((pair) => pair.replace(/\\(.)/g, "$1"))
+        : [],
     });
     dialog("Copy the link now", [
       h("p", {}, "It is shown only once."),
