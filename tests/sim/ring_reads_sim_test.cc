@@ -88,6 +88,25 @@ TEST_CASE("sim: a lookup by index on five nodes returns the newest rows while re
   });
 }
 
+// After a flush, the replicas that have the newer value find nothing, so they send nothing to compare.
+TEST_CASE("sim: a lookup by index on five nodes does not return a row for a value that only a stale replica has") {
+  in_ring({.machines = 5}, [](StatementScene& scene) -> Task<void> {
+    co_await scene.run(0, "CREATE INDEX ON k.t (v) USING 'sai'");
+    for (int k = 0; k < 10; ++k) co_await scene.run(0, put_row(k, 1), Consistency::all);
+    scene.cut_off(0);
+    for (int k = 0; k < 10; ++k) co_await scene.run(1, put_row(k, 2));
+    co_await scene.pass(millis(10));
+    for (size_t machine = 1; machine < 5; ++machine) {
+      NodeDriver& driver = scene.cluster.node(machine);
+      const TableRef table = driver.node().catalog().schema()->table("k", "t");
+      require_ok(co_await driver.flush(*table));
+      require_ok(co_await driver.compact(*table));
+    }
+    scene.cluster.network.mend();
+    co_await scene.expect(0, keys_with(1), {});
+  });
+}
+
 TEST_CASE("sim: a restarted node with a cold cache delays few reads, warms up, and then takes its share again") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {
     constexpr int kRows = 600;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/numbers.h"
+#include "core/catalog/catalog.h"
 #include "core/node/node.h"
 
 namespace ringlet::ingest {
