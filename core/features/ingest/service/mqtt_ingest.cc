@@ -15,6 +15,7 @@
 #include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/ingest/sources/source.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet::ingest {
 namespace {
