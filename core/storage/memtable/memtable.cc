@@ -239,7 +239,8 @@ Memtable::Partition& Memtable::partition_of(BytesView prefix) {
   Partitions::Node* node = index_.find(prefix);
   if (node == nullptr) {
     bool made = false;
-    node = partitions_.insert(prefix, made, directory_.below(load_big<uint64_t>(prefix.data())));
+    const auto head = load_big<uint64_t>(prefix.data());
+    node = partitions_.insert(prefix, made, [&](int height) { return directory_.below(head, height); });
     index_.add(node);
     directory_.add(node);
     if (keeps_heads_) heads_.push_back(node);

@@ -59,9 +59,13 @@ class SkipList {
     }
     return before;
   }
-  // The node of `key`, made when it is not there. `near`: a node whose first eight bytes are below the key's, from where most
-  // nodes, which stand in the lowest level only, are linked without a descent; null: none is known.
-  Node* insert(BytesView key, bool& made, Node* near = nullptr) {
+  // The node of `key`, made when it is not there.
+  Node* insert(BytesView key, bool& made) {
+    return insert(key, made, [](int /*height*/) -> Node* { return nullptr; });
+  }
+  // `near(height)`: a node of at least that height whose first eight bytes are below the key's, or null. From those, nearly all nodes
+  // are linked without a descent.
+  Node* insert(BytesView key, bool& made, const auto& near) {
     const uint64_t head = head_of(key);
     made = false;
     if (size_ != 0 && less(*last_[0], head, key)) {  // the end: every level's last node is its predecessor
@@ -69,17 +73,15 @@ class SkipList {
       return link_at_end(head, key);
     }
     const int height = random_height();
-    if (near != nullptr && height == 1) {
-      if (Node* node = insert_near(head, key, near, made)) return node;
-    }
     Node** before[kHeightMax];
-    Node** links = first_;
-    Node* node = nullptr;
-    for (int level = height_ - 1; level >= 0; --level) {
-      while ((node = links[level]) != nullptr && less(*node, head, key)) links = node->next;
-      before[level] = links;
+    if (!walk_from(near, height, head, key, before)) {
+      Node** links = first_;
+      for (int level = height_ - 1; level >= 0; --level) {
+        for (Node* node; (node = links[level]) != nullptr && less(*node, head, key);) links = node->next;
+        before[level] = links;
+      }
     }
-    if (node != nullptr && node->head == head && node->key() == key) return node;
+    if (Node* node = before[0][0]; node != nullptr && node->head == head && node->key() == key) return node;
     made = true;
     for (int level = height_; level < height; ++level) before[level] = first_;
     if (height > height_) height_ = height;
@@ -123,18 +125,19 @@ class SkipList {
     ++size_;
     return node;
   }
-  // Null: `near` is further off than a descent. There is a node behind (the end was looked at before).
-  Node* insert_near(uint64_t head, BytesView key, Node* near, bool& made) {
+  // Finds the key's predecessors in the lowest `height` levels. False: `near` has no node for one, or is further off than a descent.
+  static bool walk_from(const auto& near, int height, uint64_t head, BytesView key, Node** before[]) {
     constexpr int kStepsMax = 24;
-    Node* node = near->next[0];
-    for (int steps = 0; less(*node, head, key); near = node, node = node->next[0])
-      if (++steps > kStepsMax) return nullptr;
-    if (node->head == head && node->key() == key) return node;
-    made = true;
-    Node* fresh = make(head, key, 1);
-    fresh->next[0] = node;
-    near->next[0] = fresh;
-    return fresh;
+    for (int level = height - 1; level >= 0; --level) {
+      Node* const start = near(level + 1);
+      if (start == nullptr) return false;
+      before[level] = start->next;
+      __builtin_prefetch(start->next + level);
+    }
+    for (int level = 0, steps = 0; level < height; ++level)
+      for (Node* node; (node = before[level][level]) != nullptr && less(*node, head, key); before[level] = node->next)
+        if (++steps > kStepsMax) return false;
+    return true;
   }
   Node* link_at_end(uint64_t head, BytesView key) {
     const int height = random_height();

@@ -4,7 +4,7 @@
 //
 // Always holds
 //   - what below() gives stands strictly below the token asked for; that it is near is only likely
-//   - nodes are never looked at: a slot carries its node's token
+//   - nodes are never looked at: a slot carries its node's token, with the height in place of its last bits
 //   - it grows a little with each add: nobody waits until a large one is filled anew
 #pragma once
 
@@ -19,10 +19,11 @@ namespace ringlet {
 template <class Node>
 class TokenDirectory {
  public:
-  // Tokens are Node::head: biased, so that they rise as keys do. Null: none known within a few slots.
-  Node* below(uint64_t token) const {
-    Node* const node = below_in(slots_, shift_, token);
-    return node != nullptr ? node : below_in(old_, shift_ + 1, token);
+  // Tokens are Node::head: biased, so that they rise as keys do. Null: none of at least that height is known nearby.
+  Node* below(uint64_t token, int height = 1) const {
+    if (height > kHeightMax) return nullptr;
+    Node* const node = below_in(slots_, shift_, token, height);
+    return node != nullptr ? node : below_in(old_, shift_ + 1, token, height);
   }
   void prefetch_slot(uint64_t token) const {
     if (slots_.size() != 0) __builtin_prefetch(&slots_[static_cast<size_t>(token >> shift_)]);
@@ -31,30 +32,33 @@ class TokenDirectory {
     if (count_ == slots_.size()) grow();
     ++count_;
     move_some();
-    put({node->head, node});
+    put({(node->head & ~kHeightBits) | node->height, node});
   }
   size_t bytes() const { return (slots_.size() + old_.size()) * sizeof(Slot); }
 
  private:
-  static constexpr size_t kLookBack = 8;
+  static constexpr size_t kLookBack = 8;  // slots; four times as many for each further level
+  static constexpr int kHeightMax = 3;    // one node in 64 is taller
+  static constexpr uint64_t kHeightBits = 15;
   static constexpr size_t kMovedAtOnce = 4;  // slots: all are moved long before the new ones are full
   struct Slot {
     uint64_t token;
-    Node* node;  // the least of those that were put here
+    Node* node;                                                           // the least of the tallest that were put here
+    int height() const { return static_cast<int>(token & kHeightBits); }  // 0: the slot is empty
   };
   using Slots = ZeroedArray<Slot>;
 
-  static Node* below_in(const Slots& slots, int shift, uint64_t token) {
+  static Node* below_in(const Slots& slots, int shift, uint64_t token, int height) {
     if (slots.size() == 0) return nullptr;
     const auto at = static_cast<size_t>(token >> shift);
-    const size_t last = at < kLookBack ? 0 : at - kLookBack;
+    const size_t last = at - std::min(at, kLookBack << (2 * (height - 1)));
     for (size_t i = at + 1; i-- > last;)
-      if (slots[i].node != nullptr && slots[i].token < token) return slots[i].node;
+      if (slots[i].height() >= height && (slots[i].token | kHeightBits) < token) return slots[i].node;
     return nullptr;
   }
   void put(const Slot& slot) {
     Slot& there = slots_[static_cast<size_t>(slot.token >> shift_)];
-    if (there.node == nullptr || slot.token < there.token) there = slot;
+    if (slot.height() > there.height() || (slot.height() == there.height() && slot.token < there.token)) there = slot;
   }
   void move_some() {
     if (old_.size() == 0) return;

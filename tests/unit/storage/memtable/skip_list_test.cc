@@ -88,12 +88,19 @@ TEST_SUITE("skip_list") {
         named += near != nullptr ? 1 : 0;
         if (near != nullptr) REQUIRE(near->head < token);
         bool made = false;
-        List::Node* node = list.insert(key, made, near);
+        List::Node* node = list.insert(key, made, [&](int height) { return directory.below(token, height); });
         REQUIRE_EQ(made, model.emplace(key, n).second);
         REQUIRE(node->key() == key);
         if (made) directory.add(node);
+        check_seeks(list, model, key);
       }
       CHECK(named > 2000);
+      for (const List::Node* node = list.front(); node != nullptr; node = node->next[0])
+        for (int level = 1; level < node->height; ++level) {
+          const List::Node* next = node->next[0];
+          while (next != nullptr && next->height <= level) next = next->next[0];
+          REQUIRE(node->next[level] == next);
+        }
       auto at = model.begin();
       for (const List::Node* node = list.front(); node != nullptr; node = node->next[0], ++at)
         REQUIRE(node->key() == at->first);
