@@ -46,6 +46,7 @@ constexpr size_t kSpareBytesMost = 16u << 10;
 constexpr size_t kSmallShare = 10;               // of the budget, for blocks seen once that the medium gave
 constexpr size_t kSmallBytesLeast = 256u << 10;  // for others: a part of what a processor's own cache holds
 constexpr size_t kScratchBytesMost = 128u << 10;
+constexpr size_t kMovesPerEvictionMax = 32;                // some 5 us
 constexpr size_t kLookedAtOnce = 4096, kFreedAtOnce = 64;  // in one call of forget(): some 20 us
 
 // The top bits of a hash are the low bits of the file's number: forget() tells a dead file's blocks without touching
@@ -301,24 +302,30 @@ struct BlockCache::State {
     small_most = std::clamp(small_most, least, most);
   }
 
-  // Evicts one block, or moves one on that has been used: one step towards room for a new one.
-  void evict_once() {
+  // The block that is next to be evicted, if it has not been used. Otherwise that block moves on, and this returns null.
+  Block* next_unused() {
     if (small.blocks > 0 && (small.bytes >= small_most || main.blocks == 0)) {
       Block* const block = small.oldest;
-      if (block->uses > 1) {
-        small.remove(block);
-        enter(block, Block::Place::main);
-      } else {
-        ghosts.add(hash_of(block->key));
-        unlink(block);
-      }
-      return;
+      if (block->uses <= 1) return block;
+      move(block, Block::Place::main);
+      return nullptr;
     }
     Block* const block = main.oldest;
-    if (block->uses == 0) return unlink(block);
+    if (block->uses == 0) return block;
     main.remove(block);
     main.push(block);
     --block->uses;
+    return nullptr;
+  }
+
+  // When all blocks are in use, as after repeated scans, a search for an unused one would pass the whole cache, and delay other requests
+  // by milliseconds. So it is cut short, the newest block leaves instead, and the next eviction continues the search.
+  void evict_one() {
+    Block* block = nullptr;
+    for (size_t moves = 0; block == nullptr && moves < kMovesPerEvictionMax; ++moves) block = next_unused();
+    if (block == nullptr) block = small.blocks > 0 ? small.newest : main.oldest;
+    if (block->place == Block::Place::small) ghosts.add(hash_of(block->key));
+    unlink(block);
   }
 
   // Prefetches the next block to be evicted, since an insert will follow: at first (`near` false) the block itself,
@@ -333,7 +340,7 @@ struct BlockCache::State {
   }
 
   void fit() {
-    while (small.blocks + main.blocks > 0 && bytes() > capacity) evict_once();
+    while (small.blocks + main.blocks > 0 && bytes() > capacity) evict_one();
   }
 };
 

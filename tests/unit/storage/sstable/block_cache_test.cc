@@ -121,6 +121,20 @@ TEST_SUITE("block_cache") {
     CHECK_LE(cache.counts().bytes, kBudget);
   }
 
+  TEST_CASE("one insert does not search a whole cache of blocks in use, and a block that keeps coming back gets in") {
+    BlockCache cache(16u << 20);
+    uint64_t next = 0;
+    while (cache.counts().blocks == next) cache.insert(key(next), block(next)), ++next;
+    for (int pass = 0; pass < 3; ++pass)
+      for (uint64_t n = 0; n < next; ++n) cache.find(key(n));
+    const uint64_t held = cache.counts().blocks;
+    CHECK_EQ(cache.insert(key(next), block(next)).bytes(), block(next));
+    CHECK_FALSE(cache.find(key(next)));
+    CHECK_EQ(cache.counts().blocks, held);
+    cache.insert(key(next), block(next));
+    CHECK(cache.find(key(next)));
+  }
+
   TEST_CASE("what a fresh block had too much at either end is no part of it") {
     BlockCache cache(1u << 20);
     auto fresh = cache.fresh(300);
