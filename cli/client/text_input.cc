@@ -2,6 +2,7 @@
 #include "cli/client/text_input.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,6 +20,11 @@ namespace {
 
 constexpr size_t kPieceBytes = 256u << 10;
 constexpr BytesView kGzipSignature = "\x1F\x8B";
+
+bool is_readable(int fd) {
+  pollfd wanted{.fd = fd, .events = POLLIN, .revents = 0};
+  return ::poll(&wanted, 1, 0) > 0;
+}
 
 }  // namespace
 
@@ -46,7 +52,10 @@ TextInput::~TextInput() {
 
 // Empty at the end.
 Result<Bytes> TextInput::read_raw() {
-  if (pieces_) return pieces_();
+  if (pieces_) return pieces_(idle_work_);
+  for (bool has_work = idle_work_ && !is_file_; has_work && !is_readable(fd_);) {
+    TRY(has_work, idle_work_());
+  }
   Bytes raw;
   resize_for_overwrite(raw, kPieceBytes);
   while (true) {

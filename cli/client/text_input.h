@@ -11,8 +11,10 @@
 
 namespace ringlet::cli {
 
+// It is called again and again while a pipe has nothing to read, until it returns false or fails. It may be empty.
+using IdleWork = std::function<Result<bool>()>;
 // Gives the next piece of a text that is in no file of its own; empty at the end.
-using TextPieces = std::function<Result<std::string>()>;
+using TextPieces = std::function<Result<std::string>(const IdleWork&)>;
 
 class TextInput {
  public:
@@ -21,6 +23,8 @@ class TextInput {
   static Result<std::unique_ptr<TextInput>> open(const std::string& path, Encoding encoding, TextPieces pieces = {},
                                                  bool unpacks = false);
   ~TextInput();
+
+  void set_idle_work(IdleWork work) { idle_work_ = std::move(work); }
 
   Result<Bytes> read();                         // the next piece; empty at the end
   Result<BytesView> peek(size_t bytes);         // what read() returns next: at least that much, unless the text ends
@@ -42,6 +46,7 @@ class TextInput {
   Status begin_zip();
   std::string path_;
   TextPieces pieces_;  // instead of fd_
+  IdleWork idle_work_;
   int fd_ = -1;
   bool may_be_packed_ = false;  // until the first bytes have been read
   std::unique_ptr<GzipStream> gzip_;

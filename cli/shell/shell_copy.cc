@@ -195,7 +195,7 @@ Status Shell::copy_from(const CopyRequest& request, const CopyOptions& copy) {
     TRY(typed, Script::open("-"));
     rows.emplace(*typed, true);
   }
-  if (rows) options.file.pieces = [&rows] { return rows->next(); };
+  if (rows) options.file.pieces = [&rows](const IdleWork&) { return rows->next(); };
   if (typed) terminal_.lend(true);
   const auto all = import_files(options, paths);
   if (rows && (all || all.error().code != Errc::cancelled)) rows->pass_over();

@@ -21,7 +21,7 @@ Result<ImportSource> open_source(const SurveyInput& input, FileOptions options) 
   if (input.text) {
     options.path = "-";
     options.encoding = Encoding::utf8;
-    options.pieces = [rest = *input.text]() mutable -> Result<std::string> {
+    options.pieces = [rest = *input.text](const IdleWork&) mutable -> Result<std::string> {
       return std::string(std::exchange(rest, {}));
     };
   }

@@ -67,6 +67,7 @@ class ImportSource {
   uint64_t line() const { return json_ ? row_->line : reader_.record().line; }                    // also after `bad`
   const CsvReader& reader() const { return reader_; }
   const TextInput& input() const { return *input_; }
+  void set_idle_work(IdleWork work) { input_->set_idle_work(std::move(work)); }
   Status go_on_at(uint64_t offset, uint64_t line);
   void ignore_unfinished_record() { is_cut_ = true; }  // the input is only the beginning of a file
 

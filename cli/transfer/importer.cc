@@ -22,6 +22,7 @@ namespace ringlet::cli {
 namespace {
 
 constexpr uint64_t kProblemsShown = 10;
+constexpr uint64_t kRowsPerTurn = 512;  // a turn costs two system calls for each connection, here and in the node
 constexpr size_t kNotesMax = 32;
 // A node whose log syncs periodically may lose what it acknowledged less than a period (of 1 s, by default) before it died.
 constexpr auto kTrustAfter = std::chrono::seconds(3);
@@ -326,7 +327,16 @@ Status Importer::choose_start(CqlClient& client) {
   return {};
 }
 
+// Rows do not wait for the next ones of a slow writer, and neither does an error.
+Result<bool> Importer::finish_sent_rows() {
+  if (!pipeline_ || pipeline_->in_flight() == 0) return false;
+  TRY_STATUS(turn(1));
+  TRY_STATUS(check_errors());
+  return true;
+}
+
 Status Importer::send_rows() {
+  source_.set_idle_work([this] { return finish_sent_rows(); });
   while (next_row_ < options_.rows_max) {
     TRY(const CsvReader::Next next, source_.next());
     if (next == CsvReader::Next::end) return {};
@@ -397,7 +407,7 @@ Status Importer::send(const CsvRecord& record) {
       by_default.reset();
     }
     pipeline_->push({row, *part, std::move(*values), by_default, lane});
-    if (is_turn_due(row)) TRY_STATUS(turn(0));
+    if (row % kRowsPerTurn == 0) TRY_STATUS(turn(0));
   }
   if (row % 256 == 0) {
     TRY_STATUS(keep_mark());
@@ -427,15 +437,8 @@ Status Importer::send_counters(uint64_t row, const CqlValues& values, size_t par
   return {};
 }
 
-// A turn costs two system calls for each connection, here and in the node. So it waits for many rows, unless they come slowly.
-bool Importer::is_turn_due(uint64_t row) const {
-  constexpr auto kDelayMax = std::chrono::milliseconds(2);
-  return row % 512 == 0 || (row % 32 == 0 && std::chrono::steady_clock::now() - last_turn_ >= kDelayMax);
-}
-
 Status Importer::turn(int wait_ms) {
   if (was_interrupted()) return fail(Errc::cancelled, "interrupted");
-  last_turn_ = std::chrono::steady_clock::now();
   if (pipeline_) return pipeline_->turn(wait_ms);
   ::poll(nullptr, 0, wait_ms);
   return {};

@@ -118,7 +118,7 @@ class Importer {
   PlacesOfRow places_of(const CqlValues& values, const RecordPart& part) const;
   Status send_counters(uint64_t row, const CqlValues& values, size_t part);
   Status turn(int wait_ms);
-  bool is_turn_due(uint64_t row) const;
+  Result<bool> finish_sent_rows();
   Status keep_rate();
   Status drain();
   void acknowledge(uint64_t row, const CqlError* error);
@@ -156,7 +156,6 @@ class Importer {
   std::deque<Pending> pending_;            // from row mark_.rows on
   std::deque<Settled> settled_;            // marks that are still too young to be trusted
   RowsUnderWay under_way_;
-  std::chrono::steady_clock::time_point last_turn_;
   uint64_t next_row_ = 0, acknowledged_ = 0;  // this run's
   uint64_t refused_ = 0, refused_by_node_ = 0;
   bool goes_on_ = false;                         // where an earlier attempt was interrupted

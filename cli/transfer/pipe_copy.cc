@@ -47,7 +47,8 @@ Result<FileOptions> rereadable(FileOptions options) {
   copy->pipe = std::move(input);
   options.path = "-";
   options.encoding = Encoding::utf8;
-  options.pieces = [copy, offset = uint64_t{0}]() mutable -> Result<std::string> {
+  options.pieces = [copy, offset = uint64_t{0}](const IdleWork& work) mutable -> Result<std::string> {
+    copy->pipe->set_idle_work(work);
     TRY(Bytes piece, copy->read_at(offset));
     offset += piece.size();
     return piece;

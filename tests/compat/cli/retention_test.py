@@ -92,6 +92,23 @@ def import_pushes_rows_out():
 
 
 @test
+def slow_writer():
+    """An import stores the rows of a pipe while its writer pauses."""
+    with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
+        done(node.cql(f"{KEYSPACE}; {TABLE}"))
+        for flags in ([], ["--time-zone", "Europe/Berlin"]):  # with a zone, the import reads a copy of the pipe
+            done(node.cql("DROP TABLE k.r; CREATE TABLE k.r (p int, c int, at timestamp, PRIMARY KEY (p, c))"))
+            command = [BINARY, "import", "k.r", "-", "--port", str(node.port), *flags]
+            with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True) as importing:
+                importing.stdin.write("p,c,at\n")
+                for count in (3, 4):
+                    importing.stdin.write("".join(f"0,{c},2026-05-01 12:0{c}\n" for c in range(len(kept(node)), count)))
+                    importing.stdin.flush()
+                    wait_for(lambda rows=count: len(kept(node)) == rows)
+            assert importing.returncode == 0
+
+
+@test
 def retention_stops_restore_and_sstable_import():
     """A restore and an import of sstables write nothing if retention would remove rows of them, unless --incomplete says so."""
     with Folder() as folder, Node(folder / "data", "--telemetry=false") as node:
