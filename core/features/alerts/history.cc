@@ -1,6 +1,8 @@
 // Rows are written at ONE, which needs no majority, and read from as many replicas as respond.
 #include "core/features/alerts/history.h"
 
+#include <tuple>
+
 #include "core/catalog/catalog.h"
 #include "core/features/alerts/edits.h"
 #include "core/node/own_tables.h"
@@ -81,15 +83,18 @@ Change change_in(const std::string& rule, std::span<const Bytes> row) {
 
 }  // namespace
 
+bool NewestChanges::IsListedBefore::operator()(const Change& a, const Change& b) const {
+  return std::tie(b.time_ms, a.rule, a.series) < std::tie(a.time_ms, b.rule, b.series);
+}
+
 void NewestChanges::add(Change change) {
-  const int64_t time = change.time_ms;
-  if (time > needed_after_ms()) changes_.emplace(time, std::move(change));
+  if (change.time_ms > needed_after_ms()) changes_.insert(std::move(change));
   if (changes_.size() > limit_) changes_.erase(std::prev(changes_.end()));
 }
 
 std::vector<Change> NewestChanges::take() {
   std::vector<Change> all;
-  for (auto& [time, change] : changes_) all.push_back(std::move(change));
+  while (!changes_.empty()) all.push_back(std::move(changes_.extract(changes_.begin()).value()));
   return all;
 }
 
