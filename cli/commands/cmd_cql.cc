@@ -1,6 +1,6 @@
 // ringlet cql: a shell for CQL; statements from a person, a file, a pipe or the command line.
 //
-// On a terminal an error ends the statement; elsewhere it ends the run, with exit code 1.
+// On a terminal an error ends the statement; elsewhere it ends the run, with exit code 1. With --cqlsh, the run continues and ends with 2.
 #include <dirent.h>
 #include <signal.h>
 
@@ -29,12 +29,13 @@ namespace {
 
 constexpr int kPatienceMs = 10000;  // with a node that restarts, while a person waits
 constexpr std::chrono::seconds kNamesAge{30};
+constexpr int kCqlshStatementFailed = 2;
 
 struct CqlCommand {
   CqlFlags flags;
   std::string address, port, statement, file, keyspace, format = "table";
   Encoding encoding = Encoding::utf8;
-  bool json = false, is_influxql = false;
+  bool json = false, is_influxql = false, acts_as_cqlsh = false;
   InfluxqlTarget influxql;
 };
 
@@ -73,27 +74,35 @@ int report(Shell& shell, const Error& error, const std::string& statement) {
 }
 
 // Statements of a pipe or a file are run as they come, however many there are.
-int run_script(Shell& shell, Result<Script> script) {
+int run_script(Shell& shell, Result<Script> script, bool acts_as_cqlsh) {
   if (!script) return fail_with(script.error());
+  int code = kDone;
   while (!shell.has_ended()) {
     const auto more = script->next(shell.language);
     if (!more) return fail_with(more.error());
     if (!*more) break;
-    if (const Status done = shell.run(*script); !done) return report(shell, done.error(), script->statement());
+    if (const Status done = shell.run(*script); !done) {
+      code = report(shell, done.error(), script->statement());
+      if (!acts_as_cqlsh) return code;
+    }
   }
-  return kDone;
+  return code == kDone ? kDone : kCqlshStatementFailed;
 }
 
-int run_statements(Shell& shell, const std::string& text) {
+int run_statements(Shell& shell, const std::string& text, bool acts_as_cqlsh) {
   StatementSplitter splitter;
   splitter.feed(text);
+  int code = kDone;
   while (!shell.has_ended()) {
     auto statement = next_statement(splitter, shell);
     if (!statement) statement = splitter.rest();
     if (statement->empty()) break;
-    if (const Status done = shell.run(*statement); !done) return report(shell, done.error(), *statement);
+    if (const Status done = shell.run(*statement); !done) {
+      code = report(shell, done.error(), *statement);
+      if (!acts_as_cqlsh) return code;
+    }
   }
-  return kDone;
+  return code == kDone ? kDone : kCqlshStatementFailed;
 }
 
 // Paths that begin so; folders end with a slash.
@@ -210,8 +219,9 @@ int run_cql(CqlCommand command) {
   Shell shell(*std::move(session), *format, {});
   configure(shell, command);
   const int code = command.statement.empty()
-                       ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file, command.encoding))
-                       : run_statements(shell, command.statement);
+                       ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file, command.encoding),
+                                    command.acts_as_cqlsh)
+                       : run_statements(shell, command.statement, command.acts_as_cqlsh);
   return code == kDone && shell.has_left_rows_out() ? kFailed : code;
 }
 
@@ -231,6 +241,8 @@ void add_cql(CommandLine& line) {
   command->add_option("-k,--keyspace", &work->keyspace, "keyspace to USE at the start")->type_name("KEYSPACE");
   command->add_option("--format", &work->format, "output format for rows")->type_name("table|csv|json");
   command->add_flag("--json", work->json, "print each row as a JSON object on its own line (same as --format json)");
+  command->add_flag("--cqlsh", work->acts_as_cqlsh,
+                    "continue a script after a failed statement, and then exit with 2, as cqlsh does");
   command->add_flag("--influxql", work->is_influxql, "take InfluxQL instead of CQL");
   command->add_option("--database", &work->influxql.database, "database for InfluxQL")->type_name("NAME");
   command

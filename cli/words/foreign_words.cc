@@ -15,17 +15,18 @@ namespace ringlet::cli {
 std::vector<std::string_view> own_words(const std::vector<std::string_view>& arguments) {
   constexpr std::string_view kDroppedWithValue[] = {"--cqlversion", "--protocol-version", "--connect-timeout",
                                                     "--request-timeout"};
+  constexpr std::string_view kDropped[] = {"--no-color", "--color", "-C", "--debug", "--disable-history"};
   if (arguments.empty()) return {};
   const std::string_view program = arguments.front();
   if (program.substr(program.rfind('/') + 1) != "cqlsh") return {arguments.begin() + 1, arguments.end()};
-  std::vector<std::string_view> words{"cql"};
+  std::vector<std::string_view> words{"cql", "--cqlsh"};
   for (size_t i = 1; i < arguments.size(); ++i) {
     const std::string_view word = arguments[i], flag = word.substr(0, word.find('='));
     if (std::ranges::count(kDroppedWithValue, flag) > 0)
       i += flag == word ? 1U : 0U;
     else if (word == "--version")
       return {word};
-    else if (word != "--no-color" && word != "--debug")
+    else if (std::ranges::count(kDropped, word) == 0)
       words.push_back(word == "--ssl" ? "--tls" : word);
   }
   return words;

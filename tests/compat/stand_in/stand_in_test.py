@@ -65,11 +65,14 @@ def image() -> None:
         run(*inside, "cqlsh", "localhost", 9042, "--cqlversion=3.4.7", "--request-timeout", 60, "--no-color", "-e", "describe keyspaces")
         (root / "init.cql").write_text("CREATE KEYSPACE shop WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1};\n"
                                        "USE shop;\nCREATE TABLE t (k int PRIMARY KEY);\nINSERT INTO t (k) VALUES (7);\n")
-        (root / "wrong.cql").write_text("SELECT * FROM shop.missing;\n")
+        (root / "wrong.cql").write_text("SELECT * FROM shop.missing;\nINSERT INTO shop.t (k) VALUES (9);\n")
         for name in ("init.cql", "wrong.cql"):
             (root / name).chmod(0o644)
         run(*inside, "cqlsh", *LOGIN, "-f", "init.cql")
-        assert subprocess.run([*inside, "cqlsh", "-f", "/wrong.cql"], capture_output=True, check=False).returncode != 0
+        assert subprocess.run([*inside, "cqlsh", "-f", "/wrong.cql"], capture_output=True, check=False).returncode == 2
+        after_error = subprocess.run([*inside, "cqlsh", "-C", "-e", "SELEC 1; SELECT k FROM shop.t WHERE k = 9; DELETE FROM shop.t WHERE k = 9"],
+                                     capture_output=True, text=True, check=False)
+        assert after_error.returncode == 2 and "(1 row)" in after_error.stdout, after_error
 
         with Cluster(["172.17.0.2"], auth_provider=PlainTextAuthProvider("cassandra", "cassandra")) as cluster:
             session = cluster.connect("shop")
