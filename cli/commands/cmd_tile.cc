@@ -74,6 +74,9 @@ Result<Json> series_key_of(const std::string& text) {
     if (sides.size() < 2 || sides[0].empty())
       return fail(Errc::config, "--series '" + printable(text) + "': write COLUMN=VALUE, as in sensor=boiler-1");
     name = without_escapes(sides[0]);
+    if (key.contains(name))
+      return fail(Errc::config, "--series '" + printable(text) + "' names " + printable(name) +
+                                    " twice: repeat --series for each series");
     key[name] = value_of(part.substr(sides[0].size() + 1));
   }
   return key;

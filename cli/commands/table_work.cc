@@ -156,6 +156,9 @@ int exit_code_of(const TableWork& work, size_t tables, size_t incomplete, size_t
                           " is incomplete, because replicas are unreachable. The other replicas were synchronized. Run "
                           "it again when all are up",
                       {}});
+  if (damaged > 0 && std::string_view(work.verb.path) == "scrub")
+    std::fprintf(stderr, "warning: %s corrupt. The lines above say what became of the rows\n",
+                 (counted(damaged, "file") + (damaged == 1 ? " was" : " were")).c_str());
   if (damaged == 0 || !work.verb.fails_on_damage) return kDone;
   return fail_with({Errc::corrupt,
                     counted(damaged, "file") + (damaged == 1 ? " is" : " are") + " corrupt: run `" + scrub +

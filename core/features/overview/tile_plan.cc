@@ -72,8 +72,12 @@ Status choose_series(TilePlan& plan) {
   for (SeriesKey& given : plan.tile.series) {
     given = with_tag_set(given, plan);
     const auto is_given = [&given](const Column* column) { return given.contains(column->name); };
-    if (given.size() != key.size() || !std::ranges::all_of(key, is_given))
-      return invalid("the table's series have the key (" + names + "), but the tile has another: pin it again");
+    if (given.size() != key.size() || !std::ranges::all_of(key, is_given)) {
+      std::string own;
+      for (const auto& [name, value] : given) own += (own.empty() ? "" : ", ") + printable(name);
+      return invalid("the table's series have the key (" + names + "), but the tile has (" + own +
+                     "): check the names of the tags, or pin it again");
+    }
     Equalities& equalities = plan.chosen.emplace_back();
     for (const Column* column : key) TRY_STATUS(add_equality(equalities, column, given.at(column->name)));
   }

@@ -246,7 +246,7 @@ Result<RolePlan> plan_role_statement(const cql::RevokeRole& revoke, const RolePl
         revoke.from +
         (after.is_set() ? " is now limited only to " + after.text() : " is no longer limited to tag values") +
         ", because it had the limit " + p.schema.access->limit_of(roles.given->id).text() + " from " + revoke.role +
-        ": if its permissions should not reach other series, limit it with `ringlet role set --only`");
+        ": if it and its members should not reach other series, limit it with `ringlet role set --only`");
   plan.changes.push_back(std::move(put));
   TRY_STATUS(check_last_administrator(*p.schema.access, plan.changes));
   return plan;

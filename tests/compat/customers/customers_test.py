@@ -354,6 +354,8 @@ def many_displays() -> None:
         done(box.command("display", "remove", "l2"))
         assert box.send("admin", "POST /api/v1/overview/display", {"token": link.strip().rpartition("/")[2]})[0] == 403
         # The windows of a long chart rest for a minute, so a new reading in an old window shows whether they were kept.
+        twice = box.command("tile", "add", "two", "--table", "solar.meter", "--column", "kwh", "--series", "customer=a,customer=b,device=d")
+        assert twice.code == 2 and "names customer twice" in twice.err, twice
         done(box.command("tile", "add", "week", "--kind", "chart", "--table", "solar.meter", "--column", "kwh", "--range", "7d"))
         links = [box.ok("POST /api/v1/overview/links", {"name": name, "only": [f"customer={name}"]})["token"] for name in names[3:]]
         began = time.monotonic()

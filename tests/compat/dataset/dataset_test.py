@@ -218,7 +218,8 @@ def scrub_fetches_again():
                 (folder / "monday").rename(folder / "away")
                 refused(ringlet("scrub", "shop.prices", *admin), "corrupt", "publish")
                 (folder / "away").rename(folder / "monday")
-                assert "downloaded again" in done(ringlet("scrub", "shop.prices", *admin)).err
+                said = done(ringlet("scrub", "shop.prices", *admin)).err
+                assert "downloaded again" in said and "corrupt. The lines above" in said.splitlines()[-1], said
                 assert done(node.cql(count, "--json")).rows() == [{"count": KEYS}]
                 done(ringlet("verify", *admin))
                 node.stop()
