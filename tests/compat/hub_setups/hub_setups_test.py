@@ -309,6 +309,8 @@ def differing_stores() -> None:
             until("readings flow", lambda: all(store.stored() >= 5 for store in stores))
             expect_return(2, text(port=nowhere), "mqtt_source_failing")
             expect_return(3, text(topic="clod"), "the MQTT rule clod/{unit} has stored no reading")
+            expect_return(4, text().replace('table = "cold"\n[[mqtt_source]]', 'table = "cold"\nsources = ["@listener"]\n[[mqtt_source]]'),
+                          "the MQTT rule cold/{unit} has stored no reading")
         for store in stores:
             store.check_settings()
             store.wait_for_all_readings()

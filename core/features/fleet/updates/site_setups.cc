@@ -213,6 +213,7 @@ Task<Result<InstallStep>> SiteSetups::apply(const UpdateManifest& manifest) {
                                     counted(outcome->changes.size(), "change"));
   InstallStep step{UpdateState::done};
   for (const std::string& note : outcome->notes) step.detail += (step.detail.empty() ? "" : "; ") + note;
+  if (!step.detail.empty()) node_.env().log.info("setup", step.detail);
   co_return step;
 }
 

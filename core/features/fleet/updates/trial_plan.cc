@@ -101,6 +101,18 @@ struct FlowGroup {
   std::vector<std::string> added, removed;
 };
 
+// The new or changed rules that take some of its topics from the rule with this filter. `had` and `has` are all rules before and after.
+std::vector<ingest::MqttRule> takers_from(const std::string& filter, const std::vector<ingest::MqttRule>& had,
+                                          const std::vector<ingest::MqttRule>& has) {
+  std::vector<ingest::MqttRule> takers;
+  const auto loser = std::ranges::find(has, filter, &ingest::MqttRule::filter);
+  for (auto rule = has.begin(); loser != has.end() && rule != loser; ++rule)
+    if (rule->shares_source_with(*loser) && ingest::filters_overlap(rule->filter, filter) &&
+        std::ranges::count(had, *rule) == 0)
+      takers.push_back(*rule);
+  return takers;
+}
+
 // A rule without a table can fill any table of its keyspace.
 bool fills(const ingest::MqttRule& rule, const std::string& table) {
   return rule.table.empty() ? table.starts_with(rule.keyspace + '.') : rule.target() == table;
@@ -135,6 +147,25 @@ void watch_alerted_table(const std::string& table, const std::string& alert, con
                        " no longer fills " + table + "; change or remove the alert too";
     }
   }
+}
+
+// Nor must it lose some of them to a table that no alert watches. Empty: it does not.
+std::string unwatched_move(const std::vector<ingest::MqttRule>& had, const std::vector<ingest::MqttRule>& has,
+                           const std::map<std::string, std::string>& alerts) {
+  const auto alert_of = [&alerts](const ingest::MqttRule& rule) {
+    return std::ranges::find_if(alerts, [&rule](const auto& one) { return fills(rule, one.first); });
+  };
+  for (const ingest::MqttRule& rule : had) {
+    const auto alert = alert_of(rule);
+    if (alert == alerts.end()) continue;
+    for (const ingest::MqttRule& taker : takers_from(rule.filter, had, has)) {
+      const auto former = std::ranges::find(had, taker.filter, &ingest::MqttRule::filter);
+      if (alert_of(taker) == alerts.end() && (former == had.end() || former->sources != taker.sources))
+        return "the alert " + alert->second + " would miss the readings that " + rule_flow(taker.filter) +
+               " moves to " + taker.target() + "; add an alert for that table, or use --trial off";
+    }
+  }
+  return "";
 }
 
 }  // namespace
@@ -216,6 +247,13 @@ TrialBaseline baseline_for(TrialBaseline before, const setup::Change& change, bo
   std::erase_if(has, [&change](const ingest::MqttRule& rule) { return change.outgoing.contains(rule.filter); });
   for (const auto& [table, alert] : change.alerts)
     watch_alerted_table(table, alert, had, has, knows_all_flows, baseline);
+  if (baseline.fault.empty()) baseline.fault = unwatched_move(had, has, change.alerts);
+  // Readings that a narrower rule takes over are still flowing.
+  for (ExpectedFlow& expected : baseline.expected)
+    for (const ingest::MqttRule& rule : had)
+      if (expected.outgoing.empty() && expected.flows.contains(rule_flow(rule.filter)))
+        for (const ingest::MqttRule& taker : takers_from(rule.filter, had, has))
+          expected.flows.insert(rule_flow(taker.filter));
   return baseline;
 }
 

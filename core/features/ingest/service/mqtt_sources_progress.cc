@@ -1,9 +1,11 @@
 // The part of MqttSources that follows each source's progress, stores it, and shows the sources as origins.
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "core/data/time_text.h"
 #include "core/features/ingest/service/mqtt_sources.h"
+#include "core/features/ingest/service/rule_trial.h"
 #include "core/node/node.h"
 
 namespace ringlet::ingest {
@@ -180,8 +182,11 @@ void MqttSources::pace(Slot& slot) const {
   if (slot.held) slot.held->confirm_pause = slot.last_ping ? Duration{} : confirm_pause_;
 }
 
-// A source ignores the queued messages that no rule stores any more.
+// A source ignores the queued messages that no rule stores any more. During a setup's trial it keeps the subscriptions of the proven rules,
+// and only those count as lost when they go.
 void MqttSources::follow_rules(std::vector<MqttRule> rules) {
+  std::optional<RuleTrial::Proven> proven = RuleTrial::proven_in(*entries_);
+  if (proven) rules.insert(rules.end(), proven->rules.begin(), proven->rules.end());
   for (auto& [name, slot] : slots_) {
     const std::vector<MqttRule> its_rules = rules_of_source(rules, name);
     // A renamed source begins without rules. Its former name accounts for the queue.
@@ -191,8 +196,8 @@ void MqttSources::follow_rules(std::vector<MqttRule> rules) {
     if (drops_queued_topics(slot.source.session.filters, rules_of_source(rules_, name), its_rules))
       give_up_queue(slot, "lost a rule", false);
   }
-  rules_ = std::move(rules);
-  add_scopes(lost_scopes_, std::exchange(scopes_, scopes_of(rules_)));
+  add_scopes(lost_scopes_, std::exchange(scopes_, scopes_of(rules)));
+  rules_ = proven ? std::move(proven->rules) : std::move(rules);
   add_scopes(lost_scopes_, scopes_);
   if (lost_sessions().empty() && !has_last_ping()) lost_scopes_.clear();
 }

@@ -1,6 +1,7 @@
 // Withholding the acknowledgement would not do: devices at QoS 0 keep nothing, and later messages would wait.
 #include "core/features/ingest/service/rule_trial.h"
 
+#include <optional>
 #include <utility>
 
 #include "core/base/numbers.h"
@@ -25,15 +26,20 @@ void fields_of(Fields& f, ProvenRules& proven) {
   f(proven.former);
 }
 
+std::optional<RuleTrial::Proven> RuleTrial::proven_in(const CatalogEntries& entries) {
+  const auto entry = entries.find(kProvenRulesEntry);
+  if (entry == entries.end()) return std::nullopt;
+  const auto fields = [](Fields& f, ProvenRules& proven) { fields_of(f, proven); };
+  const auto differing = decode_record<ProvenRules>(entry->second, fields, "the proven MQTT rules");
+  if (!differing) return std::nullopt;
+  return Proven{*differing, rules_in(differing->applied_to(entries))};
+}
+
 std::shared_ptr<const RuleTrial::Proven> RuleTrial::proven() {
   if (entries_ == node_.catalog().entries()) return proven_;
   entries_ = node_.catalog().entries();
-  proven_.reset();
-  const auto entry = entries_->find(kProvenRulesEntry);
-  if (entry == entries_->end()) return proven_;
-  const auto fields = [](Fields& f, ProvenRules& proven) { fields_of(f, proven); };
-  if (const auto differing = decode_record<ProvenRules>(entry->second, fields, "the proven MQTT rules"))
-    proven_ = std::make_shared<const Proven>(Proven{*differing, rules_in(differing->applied_to(*entries_))});
+  std::optional<Proven> found = proven_in(*entries_);
+  proven_ = found ? std::make_shared<const Proven>(*std::move(found)) : nullptr;
   return proven_;
 }
 
@@ -51,15 +57,19 @@ Task<Status> RuleTrial::store_rejected(const Proven& proven, std::span<const Mqt
   std::vector<Tag> scratch;
   for (size_t i = 0; i < done; ++i) {
     const Message& message = messages[i];
-    if (!message.rejection || message.is_skipped || message.rule >= tried.size() ||
-        !proven.differing.former.contains(tried[message.rule].filter))
+    const bool has_no_rule = message.rule >= tried.size();
+    // What a broker replays was stored when it was published.
+    if (has_no_rule
+            ? message.may_repeat || !message.defect.empty()
+            : !message.rejection || message.is_skipped || !proven.differing.former.contains(tried[message.rule].filter))
       continue;
     if (rule_for(proven.rules, publisher.source, message.topic, scratch) == nullptr) {
-      ++tally_of(tried[message.rule]).lost;
+      if (!has_no_rule) ++tally_of(tried[message.rule]).lost;
       continue;
     }
     places.push_back(i);
     again.push_back(message);
+    again.back().is_skipped = false;
   }
   if (again.empty()) co_return Status{};
   MessageSource source(again, proven.rules, publisher.source);
@@ -68,7 +78,13 @@ Task<Status> RuleTrial::store_rejected(const Proven& proven, std::span<const Mqt
   if (source.committed() < places.size()) done = places[source.committed()];
   for (size_t i = 0; i < source.committed(); ++i) {
     Message& message = messages[places[i]];
-    if (again[i].rejection || !message.rejection) continue;
+    if (again[i].rejection) continue;
+    if (message.rule >= tried.size()) {  // the setup may mean to end these, so only the flows of readings judge it
+      message = std::move(again[i]);
+      message.rule = SIZE_MAX;
+      continue;
+    }
+    if (!message.rejection) continue;
     ++tally_of(tried[message.rule]).rescued;
     ingest_.kept_rejections().add(
         {.protocol = Protocol::mqtt,

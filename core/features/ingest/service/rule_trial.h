@@ -1,4 +1,4 @@
-// RuleTrial: while MQTT rules are on trial, the rules that they replace store what they reject. Only a site that takes setups from
+// RuleTrial: while MQTT rules are on trial, the rules that they replace store what they reject or leave out. Only a site that takes setups from
 // its hub has one. On shard 0's executor.
 //
 // Always holds
@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -38,6 +39,7 @@ class RuleTrial final : public Service {
 
   RuleTrial(Node& node, Ingest& ingest) : node_(node), ingest_(ingest) {}  // the node owns both
 
+  static std::optional<Proven> proven_in(const CatalogEntries& entries);
   std::shared_ptr<const Proven> proven();  // null: no rule is on trial
   // The first `done` messages have their outcome by `tried`. One that a proven rule stores loses its rejection and its rule.
   // After an error, `done` ends before the first message that may still be stored.

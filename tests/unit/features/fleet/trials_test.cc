@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -130,6 +131,22 @@ TEST_SUITE("trials") {
     CHECK(fault({"door/+"}, "door/+", "cold/+").empty());
     CHECK(fault({"cool/+"}, "cold/+").empty());
     CHECK(fault({}, "none").empty());
+  }
+
+  TEST_CASE("a narrower rule continues a flow, but must not take readings from an alert to a table without one") {
+    const CatalogEntries before = entries_with({"cold/+"});
+    CatalogEntries after = before;
+    after[std::string(ingest::kMqttEntryPrefix) + "cold/a"] = ingest::encode_rule({.keyspace = "k", .table = "other"});
+    const auto verdict = [&](const std::map<std::string, std::string>& alerts) {
+      const TrialBaseline baseline = baseline_for({.flowing = {{rule_flow("cold/+"), 1}}},
+                                                  {before, after, {"mqtt_rule"}, {}, {}, {}, alerts}, true);
+      return judge_trial(baseline, trial_length(60, 10),
+                         {.elapsed = seconds(60), .delivered = {{rule_flow("cold/a"), seconds(59)}}});
+    };
+    CHECK(verdict({}).kind == Verdict::passed);
+    CHECK(verdict({{"k.t", "warm"}, {"k.other", "hot"}}).kind == Verdict::passed);
+    CHECK(verdict({{"k.t", "warm"}})
+              .reason.starts_with("the alert warm would miss the readings that the MQTT rule cold/a"));
   }
 
   TEST_CASE("a box that has taken over can apply its revision again, but no older one") {
