@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/base/must.h"
 #include "core/catalog/catalog_retry.h"
 #include "core/node/node.h"
 #include "core/replication/rules/placement.h"
@@ -31,6 +32,39 @@ Task<Result<std::vector<Bytes>>> run_as_node_on_any(Node& node, std::string stat
   auto cells = co_await run_as_node(node, statement, values);
   if (cells || cells.error().code != Errc::unavailable) co_return cells;
   co_return co_await run_as_node(node, std::move(statement), std::move(values), Consistency::one);
+}
+
+OwnRow record_row(std::string table, uint32_t ttl_s) { return {std::move(table), {"name"}, {"record"}, ttl_s}; }
+
+Task<Status> replace_own_row(Node& node, OwnRow row, std::vector<Bytes> values, Consistency level) {
+  MUST(!row.key.empty() && !row.others.empty() && values.size() == row.key.size() + row.others.size());
+  std::string where, names, markers;
+  for (const std::string& name : row.key) where += (where.empty() ? " WHERE " : " AND ") + name + " = ?";
+  for (const auto* const columns : {&row.key, &row.others})
+    for (const std::string& name : *columns) {
+      names += (names.empty() ? "" : ", ") + name;
+      markers += markers.empty() ? "?" : ", ?";
+    }
+  std::vector<Bytes> key(values.begin(), values.begin() + std::ssize(row.key));
+  // A row that cannot be read, such as a corrupt one, is still replaced.
+  const auto written = co_await run_as_node(
+      node, "SELECT WRITETIME(" + row.others.back() + ") FROM " + row.table + where, std::move(key), level);
+  const int64_t former = written && !written->empty() ? ByteReader(written->front()).big<int64_t>() : 0;
+  std::string usings = row.ttl_s > 0 ? " USING TTL " + std::to_string(row.ttl_s) : "";
+  if (former >= node.env().clock.wall().raw && former < INT64_MAX) {
+    usings += usings.empty() ? " USING TIMESTAMP ?" : " AND TIMESTAMP ?";
+    ByteWriter(values.emplace_back()).big(former + 1);
+  }
+  CO_TRY_STATUS(co_await run_as_node(node,
+                                     "INSERT INTO " + row.table + " (" + names + ") VALUES (" + markers + ")" + usings,
+                                     std::move(values), level));
+  co_return Status{};
+}
+
+Task<Status> replace_own_row_on_any(Node& node, OwnRow row, std::vector<Bytes> values) {
+  Status done = co_await replace_own_row(node, row, values);
+  if (done || done.error().code != Errc::unavailable) co_return done;
+  co_return co_await replace_own_row(node, std::move(row), std::move(values), Consistency::one);
 }
 
 Task<Status> ensure_own_keyspace(Node& node, std::string keyspace) {

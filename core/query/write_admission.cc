@@ -26,7 +26,9 @@ bool WriteAdmission::must_measure_disk(const Author& author) const {
 
 Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, const Write& write) {
   TRY_STATUS(author.who.site ? check_site(author, write) : check_permission(author, write.table));
-  TRY_STATUS(check_timestamp(write));
+  // A node's own record must replace the one that it wrote while its clock was ahead.
+  if (author.who.role != kNodeItself || !write.table.keyspace.starts_with("ringlet_"))
+    TRY_STATUS(check_timestamp(write));
   const auto is_ahead_of = [&write](Timestamp time) {
     return write.at.raw > time.raw + FutureDataHint::kAheadMicrosMin;
   };

@@ -152,6 +152,31 @@ Task<void> rejecting_rule(FleetScene& scene) {
   CHECK_EQ(fleet.unstored, 0);
 }
 
+Task<void> clock_set_back(FleetScene& scene) {
+  SimClock& clock = scene.cluster.world(0).clock;
+  const Duration step = seconds(int64_t{60} * 86'400);
+  TrialScene fleet{scene};
+  clock.jump_wall(step);
+  co_await fleet.start_with_readings();
+  co_await fleet.offer(2, "+", 60);
+  co_await fleet.run_for(30);
+  clock.jump_wall({-step.nanos});
+  co_await fleet.run_for(300);
+  co_await fleet.expect(UpdateState::done, 3);
+  for (const fleet::SiteLine& line : (co_await scene.hub().list()).value()) CHECK(line.last_contact <= clock.wall());
+}
+
+Task<void> two_uploads(FleetScene& scene) {
+  TrialScene fleet{scene};
+  std::vector<std::string> ids;
+  for (const char* site : {"a", "b"}) {
+    const Bytes file = sign_setup("", 1, {site}, fleet.key).value();
+    ids.push_back((co_await fleet.rollouts().store("", 0, file)).value());
+  }
+  for (const std::string& id : ids)
+    require_ok(co_await fleet.rollouts().offer(id, [](Rollout& rollout) { rollout.share = 100; }));
+}
+
 Task<void> silent_site(FleetScene& scene) {
   TrialScene fleet{scene};
   co_await fleet.start_with_readings();
@@ -201,6 +226,12 @@ TEST_CASE("sim: setup trials: a wrong filter that passes while the sensor is qui
 TEST_CASE("sim: setup trials: the proven rule stores what the one on trial rejects, also after a resume") {
   run_fleet(1, 1, rejecting_rule);
 }
+
+TEST_CASE("sim: setup trials: a hub whose clock is set back keeps following its sites") {
+  run_fleet(1, 1, clock_set_back);
+}
+
+TEST_CASE("sim: setup trials: two files can be uploaded at once") { run_fleet(1, 1, two_uploads); }
 
 TEST_CASE("sim: setup trials: a silent site stops the rollout and goes back, and a shortened trial lets it widen") {
   run_fleet(1, 1, silent_site);

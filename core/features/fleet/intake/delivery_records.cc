@@ -73,9 +73,8 @@ Task<void> DeliveryRecords::store(std::string site) {
   SiteDelivery stored = records_[site].own;
   if (node_.catalog().format() < kProgressDetailsFormat) stored.standing = {};
   std::vector<Bytes> row{site, to_string(node_.info().host_id), encode_site_delivery(stored)};
-  if (co_await run_as_node_on_any(
-          node_, "INSERT INTO ringlet_fleet.deliveries (site, node, record) VALUES (?, ?, ?) USING TTL 2764800",
-          std::move(row)))
+  const OwnRow columns{"ringlet_fleet.deliveries", {"site", "node"}, {"record"}, 2'764'800};
+  if (co_await replace_own_row_on_any(node_, columns, std::move(row)))
     records_[site].stored_changes = std::max(records_[site].stored_changes, changes);
 }
 

@@ -43,8 +43,8 @@ Task<Status> request_diagnosis(Node& node, std::string site) {
         "CREATE TABLE IF NOT EXISTS ringlet_fleet.diagnoses (name text PRIMARY KEY, requested bigint, "
         "answered bigint, received bigint, report text) WITH default_time_to_live = 604800"));
   std::vector<Bytes> row{site, bigint_cell(uint64_t{short_hash(node.env().rng.secret(8))} + 1)};
-  CO_TRY_STATUS(co_await run_as_node(node, "INSERT INTO ringlet_fleet.diagnoses (name, requested) VALUES (?, ?)",
-                                     std::move(row)));
+  const OwnRow columns{"ringlet_fleet.diagnoses", {"name"}, {"requested"}};
+  CO_TRY_STATUS(co_await replace_own_row(node, columns, std::move(row)));
   co_return Status{};
 }
 
@@ -66,9 +66,8 @@ Task<Result<uint64_t>> exchange_diagnosis(Node& node, std::string site, const Si
   if (stored.open_request == 0 || stored.open_request != report.diagnosis_request) co_return stored.open_request;
   std::vector<Bytes> row{site, bigint_cell(stored.open_request),
                          bigint_cell(static_cast<uint64_t>(node.env().clock.wall().raw)), report.diagnosis};
-  CO_TRY_STATUS(co_await run_as_node(
-      node, "INSERT INTO ringlet_fleet.diagnoses (name, answered, received, report) VALUES (?, ?, ?, ?)",
-      std::move(row)));
+  const OwnRow columns{"ringlet_fleet.diagnoses", {"name"}, {"answered", "received", "report"}};
+  CO_TRY_STATUS(co_await replace_own_row(node, columns, std::move(row)));
   co_return uint64_t{0};
 }
 

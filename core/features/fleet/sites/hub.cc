@@ -244,7 +244,7 @@ Task<Status> Hub::note_losses(std::string site) {
     co_return invalid("no replaced box of " + site +
                       " has left rows behind; `ringlet uplink noted hub` at the site clears its own losses");
   row.push_back(to_bytes(record));
-  CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)", row));
+  CO_TRY_STATUS(co_await replace_own_row(node_, record_row("ringlet_fleet.reports"), row));
   task().wake();
   Edit edit = [](SiteRole& noted) {
     edit_times(noted, [](SiteTimes& times) { times.lost_earlier = times.lost_last = {}; });
@@ -389,8 +389,8 @@ Task<void> Hub::store_traffic() {
   if (std::exchange(is_traffic_stored_, true)) co_return;
   store_traffic_at_ = node_.env().clock.now() + kTrafficPause;
   std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(traffic_)};
-  if (!co_await run_as_node(node_, "INSERT INTO ringlet_fleet.traffic (name, record) VALUES (?, ?) USING TTL 3000000",
-                            std::move(row), Consistency::one))
+  if (!co_await replace_own_row(node_, record_row("ringlet_fleet.traffic", 3'000'000), std::move(row),
+                                Consistency::one))
     is_traffic_stored_ = false;
 }
 
@@ -514,8 +514,8 @@ Task<Status> Hub::store(const SiteRole& role, const SiteReport& report, ReportAn
   const Timestamp at = add_report(record, short_hash(role.secret_hash), report, now);
   if (node_.catalog().format() < kManagedSitesFormat) record.rows_left_behind = 0;
   row.push_back(to_bytes(record));
-  CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.reports (name, record) VALUES (?, ?)",
-                                     std::move(row), has_quorum ? Consistency::quorum : Consistency::one));
+  CO_TRY_STATUS(co_await replace_own_row(node_, record_row("ringlet_fleet.reports"), std::move(row),
+                                         has_quorum ? Consistency::quorum : Consistency::one));
   answer.at = at;
   if (has_quorum) answer.restore = missed();
   co_return Status{};

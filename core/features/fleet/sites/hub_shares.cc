@@ -61,8 +61,8 @@ Task<void> Hub::store_shares() {
   const MonthlyTraffic counts{0, node_.logins().sites().counts(node_.env().clock)};
   if (counts.bytes.empty()) co_return;
   std::vector<Bytes> row{to_string(node_.info().host_id), to_bytes(counts)};
-  const auto stored = co_await run_as_node(node_, "INSERT INTO ringlet_fleet.shares (name, record) VALUES (?, ?)",
-                                           std::move(row), Consistency::one);
+  const Status stored =
+      co_await replace_own_row(node_, record_row("ringlet_fleet.shares"), std::move(row), Consistency::one);
   are_shares_stored_ = stored.has_value();
 }
 

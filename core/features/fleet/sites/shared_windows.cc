@@ -134,7 +134,7 @@ class WindowMerge {
     std::optional<WindowPart> whole = add_window_parts(*table_, stored, sent);
     if (!whole || before->rows.oldest() > joined_.raw) co_return std::nullopt;
     row.push_back(to_bytes(stored));
-    CO_TRY_STATUS(co_await run_as_node(node_, "INSERT INTO ringlet_fleet.windows (name, record) VALUES (?, ?)", row));
+    CO_TRY_STATUS(co_await replace_own_row(node_, record_row("ringlet_fleet.windows"), row));
     co_return whole;
   }
 

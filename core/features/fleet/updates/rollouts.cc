@@ -17,7 +17,7 @@ namespace {
 constexpr const char *kRolloutPrefix = "rollout/", *kRolloutFeature = "offering an update";
 constexpr size_t kUpdateCallsMax = 32;  // at once
 constexpr size_t kSetupRolloutsMax = 16;
-constexpr Duration kJudgeRolloutsEvery = seconds(30);
+constexpr Duration kJudgeRolloutsEvery = seconds(30), kUploadPauseMax = seconds(120);
 
 using Blobs = std::vector<Bytes>;
 
@@ -46,9 +46,9 @@ Task<Result<Blobs>> read_progress(Node& node, const std::string& id, const std::
   return run_in_fleet(node, "SELECT progress FROM @.update_sites WHERE id = ? AND name = ?", {id, site});
 }
 
-Task<Result<Blobs>> write_progress(Node& node, const std::string& id, const RolloutSite& site) {
-  return run_in_fleet(node, "INSERT INTO @.update_sites (id, name, progress) VALUES (?, ?, ?)",
-                      {id, site.name, encode_record(site, rollout_site_fields)});
+Task<Status> write_progress(Node& node, const std::string& id, const RolloutSite& site) {
+  return replace_own_row(node, {std::string(fleet::kFleetKeyspace) + ".update_sites", {"id", "name"}, {"progress"}},
+                         {id, site.name, encode_record(site, rollout_site_fields)});
 }
 
 RolloutSite progress_of(const std::string& name, BytesView cell) {
@@ -184,6 +184,7 @@ Task<Result<std::string>> Rollouts::store(std::string id, uint64_t at, BytesView
     if (rollout.update.is_setup())
       CO_TRY_STATUS(require_format(node_.catalog().format(), fleet::kManagedSitesFormat, "offering a setup"));
     id = rollout.id;
+    note_upload(id);
     CO_TRY_STATUS(co_await ensure_own_keyspace(node_, fleet::kFleetKeyspace));
     for (const char* statement :
          {"CREATE TABLE IF NOT EXISTS @.update_chunks (id text, chunk int, data blob, PRIMARY KEY (id, chunk))",
@@ -191,13 +192,23 @@ Task<Result<std::string>> Rollouts::store(std::string id, uint64_t at, BytesView
       CO_TRY_STATUS(co_await run_in_fleet(node_, statement));
     CO_TRY(const Blobs stored, co_await run_in_fleet(node_, "SELECT DISTINCT id FROM @.update_chunks LIMIT 100"));
     for (const Bytes& other : stored)
-      if (!find_rollout(node_.catalog(), other)) CO_TRY_STATUS(co_await erase(other));
+      if (!find_rollout(node_.catalog(), other) && (other == id || !uploads_.contains(other)))
+        CO_TRY_STATUS(co_await erase(other));
   }
   if (id.size() != 16) co_return invalid("'id' must be the ID that the hub returned for the first part");
   if (find_rollout(node_.catalog(), id)) co_return id;  // a damaged copy must not replace the checked one
+  note_upload(id);
   for (size_t i = 0; i < piece.size(); i += kUpdateChunkBytes)
     CO_TRY_STATUS(co_await write_chunk(node_, id, (at + i) / kUpdateChunkBytes, piece.substr(i, kUpdateChunkBytes)));
   co_return id;
+}
+
+void Rollouts::note_upload(const std::string& id) {
+  const Instant now = node_.env().clock.now();
+  std::erase_if(uploads_, [&](const auto& one) {
+    return now - one.second > kUploadPauseMax || find_rollout(node_.catalog(), one.first);
+  });
+  if (uploads_.contains(id) || uploads_.size() < kSetupRolloutsMax) uploads_[id] = now;
 }
 
 Task<Status> Rollouts::erase(std::string id) {

@@ -24,7 +24,7 @@ class Rollouts final : public PeriodicService {
   using Edit = std::function<void(Rollout&)>;
   explicit Rollouts(Node& node);
 
-  // `at` is a multiple of kUpdateChunkBytes. Returns the ID, which the piece at 0 does not need. That piece deletes unoffered files.
+  // `at` is a multiple of kUpdateChunkBytes. Returns the ID, which the piece at 0 does not need. That piece deletes abandoned files.
   Task<Result<std::string>> store(std::string id, uint64_t at, BytesView piece);
   // Starts the rollout of a stored file in place of its board's earlier one, or edits the one that it has.
   Task<Status> offer(std::string id, Edit edit);
@@ -58,11 +58,13 @@ class Rollouts final : public PeriodicService {
   bool has_trials() const;
   Task<Result<bool>> admit(const ListedRollout& rollout, RolloutSite site);
   Task<Status> propose(std::optional<ListedRollout> added, std::string id, Edit edit);
+  void note_upload(const std::string& id);
   Task<Status> erase(std::string id);
 
   Node& node_;
   std::map<std::string, Seen> seen_;           // by ID, as of the last sites()
   std::map<std::string, Reporter> reporters_;  // by site, of those that report to this node
+  std::map<std::string, Instant> uploads_;     // by ID: when this node got a piece of a file that is not offered yet
   size_t serving_ = 0;
   bool is_admitting_ = false;
 };
