@@ -30,9 +30,10 @@ test("The guide leads from an empty node to a chart and to the alert that it quo
     const picture = (name, part = page) => part.screenshot({ path: `screenshots/sensor-${name}.png`, animations: "disabled" });
 
     await page.getByRole("link", { name: "Connect by MQTT" }).waitFor();
+    await page.getByText("CQL on port").evaluate((hint) => (hint.textContent = "CQL on port 9042")); // the guide's node has the default port
     await picture("start");
     await page.getByRole("link", { name: "Connect by MQTT" }).click();
-    await page.setViewportSize({ width: 1000, height: 1200 });
+    await page.setViewportSize({ width: 1000, height: 1500 });
     await press(page, "Add a rule");
     await page.getByLabel("Topic filter").fill("store/{room}");
     await page.getByLabel("Keyspace").fill("store");
