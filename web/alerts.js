@@ -176,13 +176,6 @@ const rulesSection = (list) =>
     list,
   );
 
-export function alertRulesPart() {
-  const list = h("ul", { class: "rows" }),
-    watcher = watch(read, ({ rules }) => update(list, rules.map(ruleRow)), 5);
-  watcher.refresh();
-  return { ...watcher, element: h("div", {}, rulesSection(list), watcher.failure) };
-}
-
 /** One line for the pages that the console opens on, which says how many alerts are firing. */
 export function firingStrip() {
   const element = h("p", { class: "firing-strip", hidden: true });

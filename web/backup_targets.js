@@ -181,9 +181,9 @@ function addTarget() {
   const key = hex(crypto.getRandomValues(new Uint8Array(32)));
   encrypt.element.hidden = !crypto.subtle; // browsers offer it only under TLS and on loopback
   const made = form(
-    "Add a backup target",
+    "Add a backup schedule",
     [destination, s3, sideBySide(every, keep), time, encrypt, warning],
-    "Add target",
+    "Add schedule",
     async () => {
       const hash = encrypt.control.checked ? await hashOf(new Blob([key])) : "";
       const schedule = {
@@ -194,7 +194,7 @@ function addTarget() {
       };
       const { notes } = await ask(`${path}/schedule`, { ...schedule, store: { ...account(), key: hash } });
       if (hash) download("ringlet-backup.key", key + "\n");
-      reportDone("Target added. The first backup starts now.", notes);
+      reportDone("Schedule added. The first backup starts now.", notes);
     },
   );
   every.control.addEventListener("change", () => (time.hidden = Number(every.value()) < 86400));
@@ -293,9 +293,9 @@ export async function targetsPart() {
     lead = h("span", {}),
     jobs = h("div", { role: "status" }),
     targets = section(
-      "Backup targets",
-      "Each target gets backups on its own schedule.",
-      mayManage() && button("Add a target…", addTarget),
+      "Schedules",
+      "Each destination gets backups on its own schedule.",
+      mayManage() && button("Add a schedule…", addTarget),
       list,
     ),
     element = h(

@@ -26,7 +26,7 @@ function title({ name, tables = [] }) {
   if (keyspaces.size > 1) return `${many(tables.length, "table")}, before they were ${fates[fate]}`;
   const [{ keyspace, table }] = tables,
     isTable = tables.length === 1 && table.startsWith(of); // a long name is cut
-  if (fate === "deleted") return `${keyspace}.${table}, before points were deleted`;
+  if (fate === "deleted") return `${keyspace}.${table}, before readings were deleted`;
   if (column) return `${keyspace}.${table}, before a column was dropped`;
   return `${isTable ? `${keyspace}.${table}` : `The keyspace ${keyspace}`}, before it was ${fates[fate]}`;
 }

@@ -37,8 +37,6 @@ const places = {
   latest: ["Latest readings", latestView, "D"],
   health: ["Health", health],
   alerts: ["Alerts", alertsView, "E"],
-  ring: ["Ring", ringView],
-  sites: ["Sites", sitesView],
   tables: ["Tables", tablesView],
   chart: ["Chart", seriesView],
   query: ["Query", queryView],
@@ -46,6 +44,8 @@ const places = {
   backups: ["Backups", backupsView],
   access: ["Access", accessView],
   log: ["Log", logView],
+  ring: ["Ring", ringView], // late, so that the search offers these two only when they are typed
+  sites: ["Sites", sitesView],
   manual: ["Manual", async (path) => (await import("./manual.js")).manualView(path)],
 };
 // Loaded before they are needed: the worst is told when the node cannot be asked for an icon.

@@ -34,18 +34,13 @@ export function say(text) {
 export const prose = (text) => String(text).split(/`([^`]+)`/).map((part, i) => (i % 2 === 0 ? part && say(part) : h("code", { class: "inline" }, say(part))));
 
 const icons = {
-  ring: "M12 3a9 9 0 1 0 9 9M15.5 3.7A9 9 0 0 1 20.3 8.5",
   overview: "M4 4h6.5v6.5H4zM13.5 4H20v6.5h-6.5zM4 13.5h16V20H4z",
   edit: "M4 20l1-4.5L16.5 4 20 7.5 8.5 19zM14 6.5l3.5 3.5",
   health: "M3 12h4l3-7 4 14 3-7h4",
   alerts: "M4 17h16l-2-3v-4a6 6 0 0 0-12 0v4zM10 20h4",
-  sites: "M9 4h6v5H9zM12 9v11M5 20v-6h14v6",
   tables: "M4 5h16v14H4zM4 10h16M10 10v9",
-  query: "M5 7l5 5-5 5M12 18h7",
   flows: "M3 7h6c4 0 2 10 6 10h6M3 17h6c4 0 2-10 6-10h6M18 4l3 3-3 3M18 14l3 3-3 3",
   backups: "M12 7v5l3 2M4 12a8 8 0 1 0 2.5-5.8M6 3v3.5h3.5",
-  access: "M8 15a4 4 0 1 1 3.5-6H21v3h-2v3h-3v-3h-4.5A4 4 0 0 1 8 15z",
-  log: "M5 6h14M5 10h14M5 14h9M5 18h11",
   manual: "M12 6.5C10 5 7 4.5 3.5 5v13c3.5-.5 6.5 0 8.5 1.5 2-1.5 5-2 8.5-1.5V5C17 4.5 14 5 12 6.5v13",
   search: "M11 5a6 6 0 1 0 0 12a6 6 0 0 0 0-12zM15.5 15.5L20 20",
   close: "M6 6l12 12M18 6L6 18",

@@ -1,5 +1,4 @@
-// Flows: how readings come in, are condensed by roll-ups, go on through uplinks, and raise alerts.
-import { alertRulesPart } from "./alerts.js";
+// Flows: how readings come in, are condensed by roll-ups, and go on through uplinks.
 import { h, heading, icon, link } from "./elements.js";
 import { lineProtocolPart, mqttPart } from "./inputs.js";
 import { mayManage } from "./node.js";
@@ -14,13 +13,13 @@ export async function flowsView(path) {
   forgetSchema(); // the forms offer tables that writers may have created since
   const only = path === "mqtt" ? mqttPart : path === "line" ? lineProtocolPart : null;
   const parts = await Promise.all(
-    (only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart, alertRulesPart]).map((make) => make()),
+    (only ? [only] : [lineProtocolPart, mqttPart, rollupsPart, uplinksPart]).map((make) => make()),
   );
   const steps =
     path === "mqtt"
       ? "Add a rule, then subscribe to your broker or turn the listener on, and publish."
-      : "Send a point to this node.";
-  const toRejected = mayManage() && link("flows/rejected", { class: "button" }, "Rejected points");
+      : "Send a reading to this node.";
+  const toRejected = mayManage() && link("flows/rejected", { class: "button" }, "Rejected readings");
   const top = only
     ? [
         link("flows", { class: "crumb" }, icon("back"), "Flows"),
@@ -30,7 +29,7 @@ export async function flowsView(path) {
           toRejected,
         ),
       ]
-    : heading("Flows", "Where rows come from, and where they go.", toRejected);
+    : heading("Flows", "Where readings come from, and where they go.", toRejected);
   return {
     element: h(
       "div",

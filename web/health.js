@@ -35,7 +35,7 @@ const toManual = (found, attributes) => found.manual && link("manual/" + found.m
 
 // The node's advice names commands. These findings can also be dealt with in the console.
 const toRing = { go: "#/ring", label: "Replace or remove the node" },
-  actions = { nodes_silent: toRing, data_unavailable: toRing, points_rejected: { go: "#/flows/rejected", label: "Show the rejected points" } };
+  actions = { nodes_silent: toRing, data_unavailable: toRing, points_rejected: { go: "#/flows/rejected", label: "Show the rejected readings" } };
 
 async function dismiss({ code }) {
   await ask("/api/v1/health/dismiss", { code });

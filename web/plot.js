@@ -186,7 +186,7 @@ export function plot(label, move) {
     const low = all.reduce((least, point) => Math.min(least, point.low), Math.min(...included)),
       high = all.reduce((most, point) => Math.max(most, point.high), Math.max(...included));
     const values = all.length > 0 ? valueTicks(low, high, height / 56) : [];
-    const left = 10 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length));
+    const left = 14 + characterWidth * Math.max(2, ...values.map((tick) => tick.label.length)); // an M is wider than a digit
     box = {
       left,
       right: width - margin.right,

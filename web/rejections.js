@@ -57,7 +57,7 @@ export async function rejectionsView() {
     {},
     link("flows", { class: "crumb" }, icon("back"), "Flows"),
     heading(
-      "Rejected points",
+      "Rejected readings",
       "The last 100 of each protocol on this node, newest first.",
       button("Refresh", () => show()),
     ),
@@ -74,5 +74,5 @@ export async function rejectionsView() {
     ),
     h("div", { class: "part" }, list),
   );
-  return { element, title: "Rejected points" };
+  return { element, title: "Rejected readings" };
 }

@@ -57,7 +57,7 @@ function limitField(label, units, current, usual) {
 /** @param {{ keyspace: string, table: string, sstable_bytes: number, oldest_write_ms: number | null, retention: { max_bytes: number, max_age_seconds: number, shared: boolean } | null }} table */
 export function setRetention(table) {
   const age = limitField("Maximum age", ageUnits, table.retention?.max_age_seconds ?? 0, 86400),
-    size = limitField("Maximum size on each node", sizeUnits, table.retention?.max_bytes ?? 0, 2 ** 30),
+    size = limitField("Maximum size per node", sizeUnits, table.retention?.max_bytes ?? 0, 2 ** 30),
     warning = h(
       "p",
       { class: "warned", role: "status", hidden: true },

@@ -47,7 +47,7 @@ const line = (r) =>
       "div",
       {},
       h("h3", {}, say(`${r.keyspace}.${r.into}: ${r.state}`)),
-      h("p", { class: "quiet" }, say(`One row per ${span(r.every_seconds * 1000)} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
+      h("p", { class: "quiet" }, say(`One row per ${span(r.every_seconds * 1000).replace(/^1 /, "")} of ${r.table}. ${many(r.written_windows, "window")} written since the node started, ${r.open_windows} pending.`)),
       r.warning && h("p", { class: "failed" }, prose(r.incomplete_windows ? `${many(r.incomplete_windows, "incomplete window")}; ${r.warning}` : r.warning)),
       !r.warning && r.incomplete_windows > 0 && h("p", { class: "quiet" }, say(`${many(r.incomplete_windows, "incomplete window")} so far.`)),
       r.columns_warning && h("p", { class: "failed" }, prose(r.columns_warning)),

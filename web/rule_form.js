@@ -61,7 +61,7 @@ function outcomeOf({ points, rows, rejection, skipped, suggestions = [] }) {
       h("p", { class: "failed" }, prose(`${points > 0 ? "Partly rejected" : "Rejected"}: ${rejection}`)),
     skipped.map((reason) => h("p", { class: "warned" }, prose(`Skipped: ${reason}`))),
     suggestions.map((text) => h("p", { class: "warned" }, prose(text))),
-    points > 1 && h("p", {}, `The message has ${many(points, "point")}.`),
+    points > 1 && h("p", {}, `The message has ${many(points, "reading")}.`),
     rows.map(rowTable),
   );
 }

@@ -20,7 +20,7 @@ import {
   watch,
 } from "./form.js";
 import { ask, mayManage, pieceBytes } from "./node.js";
-import { ago, bytes, many, number, short, when } from "./words.js";
+import { ago, bytes, many, number, sentence, short, when } from "./words.js";
 
 /** @import { Progress, Rollout, Site, Sites } from "./responses.js" */
 
@@ -28,6 +28,8 @@ const path = "/api/v1/sites",
   rolloutsPath = "/api/v1/rollouts",
   hubPath = "/api/v1/hub",
   pageSize = 25;
+const rolloutName = (/** @type {Pick<Rollout, "version" | "board">} */ { version, board }) =>
+  board === "setup" ? `Setup revision ${version}` : `${version} for ${board}`;
 const timeOf = (/** @type {number | null} */ ms) =>
   !ms ? "none" : ms > Date.now() + 60000 ? "in the future" : Date.now() - ms < 60000 ? "just now" : ago(ms);
 
@@ -261,7 +263,7 @@ function offerForm(rollout) {
     trial = trialField(rollout?.trial_s),
     sent = h("progress", { "aria-label": "Upload progress", max: 1, value: 0, hidden: true });
   const made = form(
-    rollout ? ["Offer ", say(rollout.version)] : "Offer an update",
+    rollout ? say(rolloutName(rollout)) : "Offer an update",
     [!rollout && file, share, listed, trial.field, folded("More options", failed, silent), sent],
     "Offer",
     async () => {
@@ -293,7 +295,7 @@ function offerForm(rollout) {
 
 /** @type {(rollout: Rollout, latest: () => Rollout) => HTMLElement} */
 function rolloutRow({ id, version, board, share, listed, stopped, counts, on_trial = 0 }, latest) {
-  const name = board === "setup" ? `Setup revision ${version}` : `${version} for ${board}`,
+  const name = rolloutName({ version, board }),
     whom = [
       ...(share > 0 ? [`${share} % of the sites`] : []),
       ...(listed.length > 5 ? [`${listed.length} listed sites`] : listed),
@@ -314,7 +316,7 @@ function rolloutRow({ id, version, board, share, listed, stopped, counts, on_tri
     id,
     `${name}: ${stopped ? "stopped" : "on offer"}`,
     `Offered to ${whom || "no site"}. ${states || "No site has responded yet"}.`,
-    stopped,
+    stopped && sentence(stopped),
     [
       states && button("Sites…", showSites, "plain"),
       button("Edit…", () => offerForm(latest()), "plain"),

@@ -42,7 +42,7 @@ function addDeviceToken(proposed) {
     );
   form(
     "Add a device token",
-    [h("p", {}, "It can add points, but cannot read or delete any."), name, keyspace],
+    [h("p", {}, "It can add readings, but cannot read or delete any."), name, keyspace],
     "Add token",
     async () => {
       const listener = await readListener(),
@@ -109,7 +109,7 @@ function tokenRow({ name, role, created, device }) {
       () => ask(path, { name }, "DELETE"),
       "Revoke",
     );
-  const about = `${role === null ? "Its role was dropped" : `${device ? "Only adds points," : "Acts"} as ${role}`}. Created ${when(created)}.`;
+  const about = `${role === null ? "Its role was dropped" : `${device ? "Only adds readings," : "Acts"} as ${role}`}. Created ${when(created)}.`;
   return h(
     "li",
     {},
@@ -123,7 +123,7 @@ export async function tokensPart(roles) {
   if (!mayManage()) return null;
   const { passwords, tokens } = await ask(path);
   const about = passwords
-    ? "A token lets a program act as a role without its password. A device token can only add points."
+    ? "A token lets a program act as a role without its password. A device token can only add readings."
     : "While authentication is off, programs need no token.";
   return section(
     "API tokens",

@@ -26,7 +26,7 @@ export async function uplinksPart() {
   const list = h("ul", { class: "rows" });
   const ringNote = h("p", { class: "quiet", hidden: true }, "Until the upgrade is finalized, an uplink sends only the rows of its own node. Add it on every node.");
   const watcher = watch(() => ask("/api/v1/uplinks"), show, 5);
-  const element = section("Uplinks", "An uplink forwards writes to a central cluster, to InfluxDB or to any URL, and stores them while the link is down.", mayManage() && button("Add an uplink…", () => uplinkForm()), watcher.failure, list, ringNote);
+  const element = section("Uplinks", "An uplink forwards writes to another Ringlet, to Cassandra, to InfluxDB or to any URL, and stores them while the link is down.", mayManage() && button("Add an uplink…", () => uplinkForm()), watcher.failure, list, ringNote);
   const change = (u, what) => async () => {
     await ask("/api/v1/uplinks", { name: u.name, ...what });
     await watcher.refresh();

@@ -84,8 +84,6 @@ test("An alert made from a chart draws its limit, delivers a message, shows unde
     await press(item("heartbeat"), "Test");
     await until("the heartbeat is requested", async () => receiver.messages.some(({ path }) => path === "/alive"));
 
-    await page.getByRole("link", { name: "Flows" }).click();
-    await page.getByRole("heading", { name: "Flows" }).waitFor();
     for (const kind of ["health", "silent"]) {
       await press(page, "Add an alert");
       await field("Name").fill(kind);

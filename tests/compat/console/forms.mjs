@@ -13,7 +13,7 @@ async function createReadings(url, keyspace = "plant") {
 }
 const count = async (table, url) => (await query(`SELECT count(*) FROM ${table}`, {}, url)).rows[0][0];
 
-test("Forms set retention, and add and remove a roll-up, an uplink and an encrypted backup target, and restore from that", () =>
+test("Forms set retention, and add and remove a roll-up, an uplink and an encrypted backup schedule, and restore from that", () =>
   withNodes(async ({ folder, start }) => {
     const [node, central] = await Promise.all([start(), start("127.0.0.2")]);
     await createReadings(node.url);
@@ -54,12 +54,12 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
 
     const destination = join(folder, "usb");
     await page.getByRole("link", { name: "Backups" }).click();
-    await press(page, "Add a target");
+    await press(page, "Add a schedule");
     await page.getByLabel("Destination").fill(destination);
     await page.getByLabel("Time of day").fill("02:00");
     await page.getByLabel("Time zone").fill("Europe/Berlin");
     same(await page.getByLabel("Encrypt").isChecked(), true);
-    const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add target")]);
+    const [key] = await Promise.all([page.waitForEvent("download"), submit(page, "Add schedule")]);
     await page.getByRole("dialog").getByText("on the same disk").waitFor();
     await submit(page, "Done");
     await page.getByRole("heading", { name: /^The latest backup is/ }).waitFor();
@@ -83,14 +83,14 @@ test("Forms set retention, and add and remove a roll-up, an uplink and an encryp
     await submit(page, "Back up");
     await submit(page, "Done");
     same((await call(node.url, "/api/v1/remote-backups/list", { destination, scheduled: true })).backups.map(({ encrypted }) => encrypted), [true, true]);
-    await press(page.getByRole("region", { name: "Backup targets" }), "Verify…");
+    await press(page.getByRole("region", { name: "Schedules" }), "Verify…");
     await submit(page, "Verify");
     const { last } = await call(node.url, "/api/v1/remote-backups");
     same([last.kind, last.problem, last.ended_ms > 0], ["verify", "", true]);
     const listed = spawnSync(process.env.RINGLET_BINARY, ["backup", "list", "--host", new URL(node.url).host], { encoding: "utf8" });
     same([listed.stderr, listed.stdout.match(/full, encrypted/g)?.length], ["", 2]);
 
-    await press(page.getByRole("region", { name: "Backup targets" }), "Restore…");
+    await press(page.getByRole("region", { name: "Schedules" }), "Restore…");
     await page.getByLabel("Keyspace").fill("plant");
     await page.getByLabel("Table", { exact: true }).fill("readings");
     await page.getByLabel("How").selectOption("aside");

@@ -94,6 +94,9 @@ test("A thousand sites are paged and searched, their reports stay text, a restor
   await submit(page, "Offer");
   same(sent, [{ action: "reviewed" }, ["?at=0", 524288], ["?at=524288&id=f1", 75712], { action: "offer", id: "f1", share: 10, sites: ["pump-1", "pump-2"], max_failed: 10, silent_s: 3600 }]);
   await page.getByRole("heading", { name: "0.4.0 for pi: stopped" }).waitFor();
+  await press(page, "Edit…");
+  await page.getByRole("dialog").getByRole("heading", { name: "0.4.0 for pi", exact: true }).waitFor();
+  await page.keyboard.press("Escape");
   await press(page, "Sites…");
   await page.getByRole("dialog").getByText("failed (<img src=x>`reboot`U+202E").waitFor();
 });

@@ -126,6 +126,10 @@ test("A lone box offers rings and sites only when asked to add a box, and every 
     same(await linksOf(page, "System").allTextContents(), ["Health", "Access", "Log"]);
     same((await page.locator("body").ariaSnapshot()).match(/\b(rings?|sites?|hubs?)\b/gi), null);
     await inspectSizes(page, "health");
+    await page.keyboard.press("Control+k");
+    await page.getByRole("option").first().waitFor();
+    same((await page.getByRole("listbox").innerText()).match(/\b(ring|sites)\b/gi), null);
+    await page.keyboard.press("Escape");
     for (const [name, file, content] of [["Save a diagnosis", "ringlet-diagnosis.txt", /version/i], ["Save the setup file", "ringlet-setup.toml", (await call(url, "/api/v1/setup")).file]]) {
       const [saved] = await Promise.all([page.waitForEvent("download"), press(page, name)]),
         text = readFileSync(await saved.path(), "utf8");
@@ -170,7 +174,7 @@ test("Backups leads with a backup that is taken now and verified, and a health a
     await write(url, solar(Date.now()));
     const page = await open(url + "/#/backups");
     await heading(page, "No backup is scheduled.");
-    same([await page.locator("main .main").allTextContents(), await page.locator("main h2").allTextContents()], [["Back up now…"], ["Backup targets", "Undo"]]);
+    same([await page.locator("main .main").allTextContents(), await page.locator("main h2").allTextContents()], [["Back up now…"], ["Schedules", "Undo"]]);
     await inspectSizes(page, "backups-none");
     await press(page, "Back up now");
     await page.getByLabel("Destination").fill(destination);
@@ -247,4 +251,23 @@ test("A number stays on one line and within its tile, on a phone as on a wall", 
       await inspectSizes(page, name);
       await page.close();
     }
+  }));
+
+test("Long names and large numbers fit a phone in a table's series, its chart and the form of an uplink", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start(),
+      table = "heatpump_compressor_diagnostics_secondary_loop",
+      now = Date.now();
+    await write(url, `${table},unit=a cycles=1 ${now - 60000}\n${table},unit=a cycles=800000000 ${now}\n${table},unit=b cycles=9007199254740 ${now}`);
+    const page = await open(`${url}/#/tables/${encodeURIComponent(JSON.stringify(["solar", table]))}`, sizes.phone);
+    await page.getByText("9,007,199,254,740").waitFor();
+    await inspect(page, "long-series");
+    await page.getByRole("link", { name: "unit=a" }).click();
+    await page.locator(".values text", { hasText: "800M" }).waitFor();
+    await inspect(page, "long-chart");
+    same(await page.locator(".values text").evaluateAll((labels) => labels.filter((label) => label.getBBox().x < 0).map((label) => label.textContent)), []);
+    await goTo(page, "Flows");
+    await press(page, "Add an uplink");
+    await page.getByLabel(table).waitFor();
+    same(await page.locator("dialog, dialog .marks").evaluateAll((boxes) => boxes.filter((box) => box.scrollWidth > box.clientWidth).length), 0);
   }));
