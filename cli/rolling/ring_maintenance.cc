@@ -146,11 +146,9 @@ Result<Json> maintain_node(const RingClient& client, NodeIndex node, Json reques
 Status name_remaining(const Ring& ring, const std::vector<RollingStep>& steps, const Status& rolled) {
   const std::string remaining = remaining_nodes(ring, steps);
   if (remaining.empty()) return {};
-  const std::string cause = rolled ? "the nodes that are down were left out. Start them, then continue"
-                            : rolled.error().detail.contains("cancelled")
-                                ? rolled.error().detail + ". You can continue"
-                                : rolled.error().detail + ". Fix the cause, then continue";
-  return fail(Errc::io, cause + " by running this command again with --nodes " + remaining);
+  const std::string cause =
+      rolled ? "the nodes that are down were left out. Start them" : rolled.error().detail + ". Fix the cause";
+  return fail(Errc::io, cause + ", then continue by running this command again with --nodes " + remaining);
 }
 
 }  // namespace
