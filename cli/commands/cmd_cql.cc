@@ -218,10 +218,16 @@ int run_cql(CqlCommand command) {
   if (interactive) return run_interactive(*std::move(session), command);
   Shell shell(*std::move(session), *format, {});
   configure(shell, command);
+  bool has_source_failed = false;
+  if (command.acts_as_cqlsh)
+    shell.on_source_error = [&](const Error& error, const std::string& statement) {
+      has_source_failed = report(shell, error, statement) != kDone;
+    };
   const int code = command.statement.empty()
                        ? run_script(shell, Script::open(command.file.empty() ? "-" : command.file, command.encoding),
                                     command.acts_as_cqlsh)
                        : run_statements(shell, command.statement, command.acts_as_cqlsh);
+  if (has_source_failed) return kCqlshStatementFailed;
   return code == kDone && shell.has_left_rows_out() ? kFailed : code;
 }
 

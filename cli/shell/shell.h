@@ -43,6 +43,8 @@ class Shell {
   CqlSession& session() { return session_; }
   bool take_schema_changed() { return std::exchange(schema_changed_, false); }
   Encoding script_encoding = Encoding::utf8;  // of the files of SOURCE
+  std::function<void(const Error&, const std::string& statement)>
+      on_source_error;  // if set, such a file continues after it
   Language language = Language::cql;
   InfluxqlTarget influxql;
   const std::string& database() const {  // of statements that name none

@@ -274,6 +274,7 @@ Status Shell::source(Words words) {
     const auto more = script.next(language);
     if (more && !*more) break;
     done = more ? run(script) : fail(more.error());
+    if (more && !done && on_source_error) on_source_error(std::exchange(done, {}).error(), script.statement());
   }
   --sources_;
   return done;

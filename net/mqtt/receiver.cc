@@ -149,6 +149,7 @@ Task<void> Receiver::store_taken(size_t& acknowledged) {
       last_store_ = fail(Errc::unauthorized, "the client's login is no longer valid");
       co_return;
     }
+    before_storing();
     size_t done = 0;
     last_store_ =
         co_await messages_.store(std::span(taken_.messages).subspan(acknowledged), publisher_, done, &topic_memory_);

@@ -34,6 +34,7 @@ class Receiver {
   Receiver(Node& node, std::unique_ptr<Stream> stream, Peer peer, Bytes& read_buffer);
 
   virtual bool has_current_login() = 0;
+  virtual void before_storing() {}
   // The message is durable or rejected. Returns the code for its acknowledgement.
   virtual Reason on_settled(const ingest::Message& message) = 0;
 

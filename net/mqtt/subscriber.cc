@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/numbers.h"
+#include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/spec/excerpt.h"
 #include "net/mqtt/limits.h"
 
@@ -76,6 +77,7 @@ std::string brokers_words(const Packet& packet, uint8_t version, const ingest::S
 Subscriber::Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldSource& held, uint8_t version,
                        bool is_contested, ClosingFilters& closing_filters, Bytes& read_buffer)
     : Receiver(node, std::move(stream), Peer::broker, read_buffer),
+      own_node_(node),
       held_(held),
       changes_(held.source.session.filters, closing_filters) {
   version_ = version;
@@ -84,6 +86,12 @@ Subscriber::Subscriber(Node& node, std::unique_ptr<Stream> stream, ingest::HeldS
   publisher_.client_id = "source " + held.source.name;
   publisher_.source = held.source.name;
   if (is_contested) contested_until_ = now() + kStableAfter;
+}
+
+// The connection of a renamed source is ending, but its last messages must meet the rules that are bound to the new name.
+void Subscriber::before_storing() {
+  if (std::string name = ingest::new_name_of(*own_node_.catalog().entries(), held_.source); !name.empty())
+    publisher_.source = std::move(name);
 }
 
 Task<ConnectionEnd> Subscriber::run() {

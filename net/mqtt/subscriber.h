@@ -36,6 +36,7 @@ class Subscriber final : public Receiver {
 
  private:
   bool has_current_login() override { return true; }
+  void before_storing() override;
   Reason on_settled(const ingest::Message& message) override;
 
   Task<Status> read_packets();
@@ -49,6 +50,7 @@ class Subscriber final : public Receiver {
   void report_progress();
   Task<void> leave();
 
+  const Node& own_node_;
   ingest::HeldSource& held_;
   Session unreleased_;
   SubscriptionChanges changes_;

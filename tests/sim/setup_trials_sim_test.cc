@@ -169,7 +169,7 @@ Task<void> clock_set_back(FleetScene& scene) {
 Task<void> two_uploads(FleetScene& scene) {
   TrialScene fleet{scene};
   std::vector<std::string> ids;
-  for (const char* site : {"a", "b"}) {
+  for (const char* site : {"a", "b", "a"}) {
     const Bytes file = sign_setup("", 1, {site}, fleet.key).value();
     ids.push_back((co_await fleet.rollouts().store("", 0, file)).value());
   }

@@ -264,6 +264,27 @@ def replaced_key() -> None:
         fleet.wait_for_error("not signed with the key")
 
 
+@test
+def renamed_source() -> None:
+    """A source that is renamed under load, with a rule that is bound to it, loses no reading and gets no warning"""
+    with new_fleet() as fleet:
+        store = Store(fleet.stack, fleet.folder, 0, fleet.join("site0"))
+        text = STORES_SETUP.partition("[[alert_destination]]")[0].replace("TOPIC", "cold").replace('{ value = "broker" }', f'"mqtt://127.0.0.1:{store.port}"')
+
+        def rename(name: str) -> None:
+            (fleet.folder / "setup.toml").write_text(text.replace('[[mqtt_source]]\nname = "store"', f'sources = ["{name}"]\n[[mqtt_source]]\nname = "{name}"'))
+            done(ringlet("setup", "apply", fleet.folder / "setup.toml", "--http-port", store.site.http_port))
+            until(f"{name} has subscribed", lambda: [(one["name"], one["state"]) for one in store.site.api("mqtt/sources")["sources"]] == [(name, "subscribed")])
+
+        rename("first")
+        with publishing([store.freezer], 0.005):
+            for name in ("second", "third", "fourth"):
+                rename(name)
+        store.wait_for_all_readings()
+        assert "mqtt_" not in ringlet("status", "--json", "--http-port", store.site.http_port).out.partition('"findings"')[2].partition("]")[0]
+        assert "already connected" not in (fleet.folder / "mosquitto0.log").read_text()
+
+
 def closed_targets() -> None:
     """An alert destination and an uplink that do not answer fail a trial without sending anything, also after a resume"""
     with new_fleet() as fleet:

@@ -103,12 +103,12 @@ class Store:
 
 
 @contextlib.contextmanager
-def publishing(freezers: list[Freezer]) -> Iterator[None]:
-    """Each freezer sends a reading every second."""
+def publishing(freezers: list[Freezer], pause_s: float = 1) -> Iterator[None]:
+    """Each freezer sends a reading after each pause."""
     stop = threading.Event()
 
     def run() -> None:
-        while not stop.wait(1):
+        while not stop.wait(pause_s):
             for freezer in freezers:
                 freezer.publish()
 

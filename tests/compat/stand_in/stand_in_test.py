@@ -70,7 +70,8 @@ def image() -> None:
             (root / name).chmod(0o644)
         run(*inside, "cqlsh", *LOGIN, "-f", "init.cql")
         assert subprocess.run([*inside, "cqlsh", "-f", "/wrong.cql"], capture_output=True, check=False).returncode == 2
-        after_error = subprocess.run([*inside, "cqlsh", "-C", "-e", "SELEC 1; SELECT k FROM shop.t WHERE k = 9; DELETE FROM shop.t WHERE k = 9"],
+        statements = "DELETE FROM shop.t WHERE k = 9; SELEC 1; SOURCE '/wrong.cql'; SELECT k FROM shop.t WHERE k = 9; DELETE FROM shop.t WHERE k = 9"
+        after_error = subprocess.run([*inside, "cqlsh", "-C", "-e", statements],
                                      capture_output=True, text=True, check=False)
         assert after_error.returncode == 2 and "(1 row)" in after_error.stdout, after_error
 

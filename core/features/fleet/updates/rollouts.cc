@@ -192,7 +192,7 @@ Task<Result<std::string>> Rollouts::store(std::string id, uint64_t at, BytesView
       CO_TRY_STATUS(co_await run_in_fleet(node_, statement));
     CO_TRY(const Blobs stored, co_await run_in_fleet(node_, "SELECT DISTINCT id FROM @.update_chunks LIMIT 100"));
     for (const Bytes& other : stored)
-      if (!find_rollout(node_.catalog(), other) && (other == id || !uploads_.contains(other)))
+      if (!find_rollout(node_.catalog(), other) && other != id && !uploads_.contains(other))
         CO_TRY_STATUS(co_await erase(other));
   }
   if (id.size() != 16) co_return invalid("'id' must be the ID that the hub returned for the first part");

@@ -113,6 +113,29 @@ std::vector<ingest::MqttRule> takers_from(const std::string& filter, const std::
   return takers;
 }
 
+// A source that a rule has left owes no readings. The sources that the rule has gained do, unless the listener is among them.
+void follow_bindings(const std::vector<ingest::MqttRule>& had, const std::vector<ingest::MqttRule>& has,
+                     const std::vector<ingest::MqttSource>& sources, std::vector<ExpectedFlow>& all) {
+  for (const ingest::MqttRule& former : had) {
+    const auto rule = std::ranges::find(has, former.filter, &ingest::MqttRule::filter);
+    if (rule == has.end() || rule->sources == former.sources) continue;
+    std::set<std::string> left, gained;
+    for (const ingest::MqttSource& source : sources)
+      if (former.applies_to(source.name) != rule->applies_to(source.name))
+        (rule->applies_to(source.name) ? gained : left).insert(source_flow(source.name));
+    const bool is_open =
+        gained.empty() || (rule->applies_to(ingest::kListenerName) && !former.applies_to(ingest::kListenerName));
+    for (ExpectedFlow& expected : all) {
+      if (std::erase_if(expected.flows, [&left](const std::string& flow) { return left.contains(flow); }) == 0)
+        continue;
+      if (is_open)
+        expected.flows.clear();
+      else
+        expected.flows.insert(gained.begin(), gained.end());
+    }
+  }
+}
+
 // A rule without a table can fill any table of its keyspace.
 bool fills(const ingest::MqttRule& rule, const std::string& table) {
   return rule.table.empty() ? table.starts_with(rule.keyspace + '.') : rule.target() == table;
@@ -248,6 +271,7 @@ TrialBaseline baseline_for(TrialBaseline before, const setup::Change& change, bo
   for (const auto& [table, alert] : change.alerts)
     watch_alerted_table(table, alert, had, has, knows_all_flows, baseline);
   if (baseline.fault.empty()) baseline.fault = unwatched_move(had, has, change.alerts);
+  follow_bindings(had, has, ingest::sources_in(change.after), baseline.expected);
   // Readings that a narrower rule takes over are still flowing.
   for (ExpectedFlow& expected : baseline.expected)
     for (const ingest::MqttRule& rule : had)

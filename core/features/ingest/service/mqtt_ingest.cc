@@ -94,6 +94,10 @@ Task<Status> MqttIngest::store(std::span<Message> messages, const Publisher& pub
   writer.is_queued = !messages.empty() && (messages.front().is_from_source || messages.front().has_marked_rounds);
   Status stored = co_await ingest_.store(source, writer);
   done = source.committed();
+  // What a former rule or source has just stored is no evidence that two sources fill a series.
+  const bool is_former_source =
+      publisher.source != kListenerName && !entries_->contains(std::string(kSourceEntryPrefix) + publisher.source);
+  if (is_former_source || (current != rules_ && *current != *rules_)) ingest_.mixed_series() = {};
   if (proven) {
     Status rescued = co_await trial->store_rejected(*proven, *current, messages, publisher, writer, done);
     if (stored) stored = std::move(rescued);

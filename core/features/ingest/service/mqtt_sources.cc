@@ -6,6 +6,7 @@
 
 #include "core/catalog/catalog_retry.h"
 #include "core/data/time_text.h"
+#include "core/features/ingest/sources/rule_binding.h"
 #include "core/node/node.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -77,7 +78,11 @@ void MqttSources::follow_catalog() {
   if (entries_ == node_.catalog().entries()) return;
   entries_ = node_.catalog().entries();
   for (auto& [name, slot] : slots_) {
-    if (slot.is_removed || find_source(*entries_, name) || !may_end_session(slot, "was removed")) continue;
+    if (slot.is_removed || find_source(*entries_, name)) continue;
+    if (const std::string new_name = new_name_of(*entries_, slot.source); !new_name.empty())
+      hand_over(slot, new_name);
+    else if (!may_end_session(slot, "was removed"))
+      continue;
     SourceProgress& kept = stored_progress_[name] = std::exchange(slot.view.progress, {});
     if (!kept.lost.empty() && !kept.is_caught_up) kept.note_lost_session(wall_ms());  // its reminder is there already
     slot.is_removed = true;
@@ -203,7 +208,14 @@ void MqttSources::decide(Slot& slot) {
 void MqttSources::follow_claim(Slot& slot) {
   if (slot.is_removed || slot.source.is_paused || slot.view.claim.holder != node_.info().host_id || !can_hold())
     return end_client(slot.held.get());
-  if (!slot.held) return clients_.spawn(hold(slot));
+  // Two connections with one client ID would displace each other, and both store the messages in flight.
+  const auto has_its_session = [&source = slot.source](const auto& other) {
+    const HeldSource* const held = other.second.held.get();
+    return held != nullptr && held->source.settings.broker == source.settings.broker &&
+           held->source.client_id() == source.client_id();
+  };
+  if (!slot.held && std::ranges::none_of(slots_, has_its_session)) clients_.spawn(hold(slot));
+  if (!slot.held) return;
   if (slot.held->wanted == slot.filters) return;
   slot.held->wanted = slot.filters;
   slot.view.status.is_subscribed = false;

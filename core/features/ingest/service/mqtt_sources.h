@@ -93,6 +93,7 @@ class MqttSources final : public NodeService {
   Task<void> load_progress();
   Task<void> store_progress();
   void begin_progress(Slot& slot);
+  void hand_over(Slot& slot, const std::string& new_name);
   void note_loss(Slot& slot, std::string text);
   void note_session(Slot& slot, bool was_lost);
   void give_up_queue(Slot& slot, const std::string& how, bool ends_session);

@@ -73,6 +73,16 @@ void MqttSources::begin_progress(Slot& slot) {
   if (slot.source.session.version == 0 && slot.view.progress.lost.empty()) slot.view.progress.through_ms = wall_ms();
 }
 
+// A renamed source keeps its session, so it gives up only the queued messages that the rules of its new name do not take.
+void MqttSources::hand_over(Slot& slot, const std::string& new_name) {
+  const std::vector<MqttRule> before = rules_of_source(rules_, slot.source.name);
+  const bool drops_topics =
+      drops_queued_topics(slot.source.session.filters, before, rules_of_source(rules_in(*entries_), new_name));
+  if (drops_topics && !slot.view.progress.is_caught_up) give_up_queue(slot, "lost a rule", false);
+  slot.last_ping.reset();
+  stored_progress_[new_name] = slot.view.progress;
+}
+
 void MqttSources::note_loss(Slot& slot, std::string text) {
   unrecorded_losses_[slot.source.name] = std::move(text);
   slot.view.progress.note_lost_session(wall_ms());
@@ -189,7 +199,7 @@ void MqttSources::follow_rules(std::vector<MqttRule> rules) {
   if (proven) rules.insert(rules.end(), proven->rules.begin(), proven->rules.end());
   for (auto& [name, slot] : slots_) {
     const std::vector<MqttRule> its_rules = rules_of_source(rules, name);
-    // A renamed source begins without rules. Its former name accounts for the queue.
+    // A renamed source begins without rules. hand_over() accounts for its queue.
     const bool had_rules = !std::exchange(slot.filters, subscriptions_for(its_rules)).empty();
     slot.scopes = scopes_of(its_rules);
     if (!had_rules || slot.is_removed || (slot.last_ping && slot.last_ping->ends_session)) continue;

@@ -74,6 +74,7 @@ Task<Status> RuleTrial::store_rejected(const Proven& proven, std::span<const Mqt
   if (again.empty()) co_return Status{};
   MessageSource source(again, proven.rules, publisher.source);
   writer.level = source.level();
+  writer.source = {};  // devices may be moving to the new rule's source, which does not mix their series
   Status stored = co_await ingest_.store(source, writer);
   if (source.committed() < places.size()) done = places[source.committed()];
   for (size_t i = 0; i < source.committed(); ++i) {

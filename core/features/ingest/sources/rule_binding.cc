@@ -16,6 +16,13 @@ bool fills_column(const MqttRule& rule, const std::string& name) {
 
 }  // namespace
 
+std::string new_name_of(const CatalogEntries& entries, const MqttSource& source) {
+  if (entries.contains(std::string(kSourceEntryPrefix) + source.name)) return "";
+  for (const MqttSource& other : sources_in(entries))
+    if (other.settings.broker == source.settings.broker && other.client_id() == source.client_id()) return other.name;
+  return "";
+}
+
 std::vector<std::string> missing_sources(const CatalogEntries& entries, const MqttRule& rule) {
   std::vector<std::string> missing;
   for (const std::string& name : rule.sources)

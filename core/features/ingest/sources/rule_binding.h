@@ -10,6 +10,10 @@
 
 namespace ringlet::ingest {
 
+struct MqttSource;
+
+// The name under which `entries` continues the session of a source that it lacks. Empty: there is none, or the source is still there.
+std::string new_name_of(const CatalogEntries& entries, const MqttSource& source);
 std::vector<std::string> missing_sources(const CatalogEntries& entries, const MqttRule& rule);
 // Errc::invalid if the rule names a source that `after` lacks, unless the rule with its filter in `before` names it too.
 Status check_binding(const CatalogEntries& before, const CatalogEntries& after, const MqttRule& rule);

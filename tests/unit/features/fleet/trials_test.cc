@@ -12,6 +12,7 @@
 #include "core/features/fleet/updates/setup_plan.h"
 #include "core/features/fleet/updates/signing_keys.h"
 #include "core/features/ingest/mqtt/mqtt_rule.h"
+#include "core/features/ingest/sources/source.h"
 
 namespace ringlet::trial_tests {
 namespace {
@@ -25,6 +26,13 @@ CatalogEntries entries_with(const std::vector<std::string>& filters) {
     entries[entry.name] = entry.value.value_or("");
   }
   return entries;
+}
+
+SetEntry source_entry(const char* name) {
+  ingest::MqttSource source;
+  source.name = source.settings.broker.host = source.settings.client_id = name;
+  source.settings.broker.port = 1883;
+  return ingest::entry_of(source);
 }
 
 // One site that the hub judges, and that has begun to install firmware.
@@ -147,6 +155,28 @@ TEST_SUITE("trials") {
     CHECK(verdict({{"k.t", "warm"}, {"k.other", "hot"}}).kind == Verdict::passed);
     CHECK(verdict({{"k.t", "warm"}})
               .reason.starts_with("the alert warm would miss the readings that the MQTT rule cold/a"));
+  }
+
+  TEST_CASE("a rule that is bound to another source expects readings of that one") {
+    const auto bound_to = [](const char* name) {
+      CatalogEntries entries;
+      for (const SetEntry& entry :
+           {ingest::entry_of(ingest::MqttRule{.filter = "cold/+", .keyspace = "k", .table = "t", .sources = {name}}),
+            source_entry("old"), source_entry("new")})
+        entries[entry.name] = entry.value.value_or("");
+      return entries;
+    };
+    const auto verdict = [&](const char* name, const char* delivering) {
+      const CatalogEntries before = bound_to("old"), after = bound_to(name);
+      const TrialBaseline baseline =
+          baseline_for({.flowing = {{source_flow("old"), 1}}}, {before, after, {"mqtt_rule"}, {}}, false);
+      return judge_trial(baseline, trial_length(60, 10),
+                         {.elapsed = seconds(60), .delivered = {{source_flow(delivering), seconds(59)}}})
+          .kind;
+    };
+    CHECK(verdict("new", "new") == Verdict::passed);
+    CHECK(verdict("new", "old") == Verdict::failed);
+    CHECK(verdict("@listener", "none") == Verdict::passed);
   }
 
   TEST_CASE("a box that has taken over can apply its revision again, but no older one") {
