@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/numbers.h"
+#include "core/catalog/catalog.h"
 #include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/spec/excerpt.h"
 #include "net/mqtt/limits.h"

@@ -93,7 +93,12 @@ def arm64_host():
     """on an arm64 host, the preset `release` compiles for arm64, and amd64 is a cross build"""
     with Folder() as folder:
         path = imitate(folder, "dpkg", "--print-architecture", "arm64")
-        done(bash(f"cmake --preset release -B {folder}/build -DRINGLET_UNITY=", PATH=path))
+        source = folder / "source"  # with sysroots of its own, because this checkout's may be in use
+        shutil.copytree(ROOT / "toolchains", source / "toolchains")
+        for entry in ROOT.iterdir():
+            if entry.name not in ("toolchains", "build"):
+                (source / entry.name).symlink_to(entry)
+        done(bash(f"cmake --preset release -B {folder}/build -DRINGLET_UNITY=", source, PATH=path))
         assert set(re.findall(r"--target=(\S+)", (folder / "build/compile_commands.json").read_text())) == {"aarch64-linux-gnu"}
         assert done(bash(f"{LIBRARIES}; preset_of arm64; preset_of amd64", PATH=path)).out.split() == ["release", "amd64"]
 
