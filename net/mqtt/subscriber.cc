@@ -9,6 +9,7 @@
 #include "core/catalog/catalog.h"
 #include "core/features/ingest/sources/rule_binding.h"
 #include "core/features/spec/excerpt.h"
+#include "core/node/node.h"
 #include "net/mqtt/limits.h"
 
 namespace ringlet::mqtt {
