@@ -198,8 +198,9 @@ FIXED = {"bigint": 8, "boolean": 1, "double": 8, "float": 4, "int": 4, "timestam
 QUOTE = '"'
 JSON_BARE = ("bigint", "boolean", "double", "float", "int", "smallint", "tinyint", "varint")
 
-# One value as CQL, as bytes and as JSON; `several`: with a set or map of several elements, which a driver would have sorted.
-Value = namedtuple("Value", "literal data json several", defaults=(False,))
+# One value as CQL, as bytes and as JSON. Two kinds are `literal_only`: one with a set or map of several elements, which a driver would
+# have sorted, and one with a list that has an element of no bytes, which Cassandra turns into null or fails on if the list is bound.
+Value = namedtuple("Value", "literal data json literal_only", defaults=(False,))
 NULL = Value("null", None, "null")
 
 
@@ -263,15 +264,16 @@ class Type:
             values = [self.parts[0].random(rng, not self.size) for _ in range(self.size or rng.randrange(4))]
         if self.kind == "set":
             values = list({value.literal: value for value in values}.values())
-        several = any(value.several for value in values) or self.kind == "set" and len(values) > 1
+        literal_only = any(value.literal_only for value in values) or self.kind == "set" and len(values) > 1
+        literal_only |= self.kind == "list" and any(value.literal.startswith("blob_as_") and not value.data for value in values)
         data = b"".join(value.data if self.size else sized(value.data) for value in values)
         if self.fields:
             literal, text = (", ".join(f"{form % name}: {v[at]}" for name, v in zip(self.fields, values)) for form, at in (("%s", 0), ('"%s"', 2)))
-            return Value("{%s}" % literal, data, "{%s}" % text, several)
+            return Value("{%s}" % literal, data, "{%s}" % text, literal_only)
         brackets = {"tuple": "(%s)", "set": "{%s}"}.get(self.kind, "[%s]")
         if self.kind in ("list", "set"):
             data = struct.pack(">i", len(values)) + data
-        return Value(brackets % ", ".join(v.literal for v in values), data, "[%s]" % ", ".join(v.json for v in values), several)
+        return Value(brackets % ", ".join(v.literal for v in values), data, "[%s]" % ", ".join(v.json for v in values), literal_only)
 
     def random_map(self, rng):
         # No key twice, in whatever order its own elements stand: which of the values Cassandra keeps is chance.
@@ -280,7 +282,7 @@ class Type:
         texts = [f"{k.json if k.json[0] == QUOTE else json.dumps(k.json)}: {v.json}" for k, v in items]
         return Value("{%s}" % ", ".join(f"{k.literal}: {v.literal}" for k, v in items),
                      struct.pack(">i", len(items)) + b"".join(sized(k.data) + sized(v.data) for k, v in items), "{%s}" % ", ".join(texts),
-                     len(items) > 1 or any(k.several or v.several for k, v in items))
+                     len(items) > 1 or any(k.literal_only or v.literal_only for k, v in items))
 
     def show(self, data):
         """As the runner of .cqltest files prints it."""

@@ -20,7 +20,7 @@ class Builder:
         return self.rng.random() < share
 
     def put(self, value):
-        if not self.bound or value.several:
+        if not self.bound or value.literal_only:
             return value.literal
         self.binds.append(value)
         return "?"
@@ -34,7 +34,7 @@ class Builder:
         if self.chance(0.5):
             return f"({', '.join(self.put(v) for v in values)})"
         data = struct.pack(">i", len(values)) + b"".join(sized(v.data) for v in values)
-        return self.put(Value(f"({', '.join(v.literal for v in values)})", data, "", any(v.several for v in values)))
+        return self.put(Value(f"({', '.join(v.literal for v in values)})", data, "", any(v.literal_only for v in values)))
 
     def count(self, kind, number_of):
         return self.put(number(kind, number_of))
