@@ -43,7 +43,10 @@ class TreeBuilder : public nlohmann::json_sax<nlohmann::json> {
     return true;
   }
   bool parse_error(std::size_t, const std::string&, const nlohmann::detail::exception& what) override {
-    error = what.what();
+    // The library's message begins with its own code, such as "[json.exception.parse_error.101] ".
+    const std::string_view message = what.what();
+    const size_t code_end = message.find("] ");
+    error = code_end == std::string_view::npos ? message : message.substr(code_end + 2);
     return false;
   }
 

@@ -59,6 +59,12 @@ Bytes sorted_throughout(const Type& type, BytesView bytes) {
 }  // namespace
 
 TEST_SUITE("json_value") {
+  TEST_CASE("the error for broken JSON names the place, without the parser's internal code") {
+    const std::string error = parse_json("{\"t\": 21,}").error().detail;
+    CHECK(error.contains("': parse error at line 1, column 10: "));
+    CHECK_FALSE(error.contains("json.exception"));
+  }
+
   TEST_CASE("numbers are written plainly and read from numbers or strings, however long") {
     CHECK_EQ(through(TypeKind::int_, "42"), "42");
     CHECK_EQ(through(TypeKind::int_, "\"-42\""), "-42");
