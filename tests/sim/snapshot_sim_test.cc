@@ -286,6 +286,26 @@ TEST_SUITE("snapshot_sim") {
     });
   }
 
+  TEST_CASE("sim: a restore without a file names it, but does not call rows lost that other files may have") {
+    run_sim(1, {.shards = 1}, [](SimWorld& world) -> Task<void> {
+      NodeDriver driver(world);
+      const Table& table = two_tables()[0];
+      require_ok(co_await driver.start(1));
+      require_ok(co_await driver.make(two_tables()));
+      co_await fill(driver, table, 0, 400, 1);
+      require_ok(co_await take(driver, "s", {"ks", "t1"}));
+      const std::string folder = "snapshots/s/" + to_string(table.id), name = world.disk.list(folder)->front();
+      require_ok(world.disk.remove(folder + "/" + name));
+      const RestoreRequest request{.snapshot = "s", .incomplete = true};
+      const auto restored = co_await driver.node().snapshots().restore(request);
+      require_ok(restored ? Status{} : fail(restored.error()));
+      REQUIRE_EQ(restored->missing.size(), 1);
+      CHECK(restored->missing[0].contains(name));
+      CHECK(restored->missing[0].ends_with("; none of it could be read"));
+      require_ok(co_await driver.stop());
+    });
+  }
+
   TEST_CASE("sim: of files that are cut short all before the cut comes back, and no restore empties a table unasked") {
     run_sim(1, {.shards = 1}, [](SimWorld& world) -> Task<void> {
       NodeDriver driver(world);

@@ -283,7 +283,6 @@ class SalvageStream final : public FragmentStream {
 }  // namespace
 
 std::string loss_of(const SalvageReport& report) {
-  if (report.missing) return "its data is lost";
   if (report.all_lost || (report.end_lost && report.rows_read == 0)) return "none of it could be read";
   if (report.end_lost)
     return counted(report.rows_read, "row") + " could be read; everything after the corruption is lost";
@@ -346,9 +345,9 @@ std::string uncovered_tokens(const std::vector<SalvageGap>& gaps) {
 
 // known_damage.cc keeps the part before the semicolon, which says how much is lost.
 std::string outcome_of(const SalvageReport& report) {
-  return loss_of(report) +
-         (report.missing ? "; reads of its table continue without it" : "; the corrupt file was moved to quarantine/") +
-         " (" + report.first_damage + ")";
+  const std::string outcome = report.missing ? "its data is lost; reads of its table continue without it"
+                                             : loss_of(report) + "; the corrupt file was moved to quarantine/";
+  return outcome + " (" + report.first_damage + ")";
 }
 
 }  // namespace ringlet
