@@ -260,7 +260,8 @@ TEST_CASE("sim: a column that was dropped and added again is empty, though one m
       for (const size_t machine : {1, 2}) co_await cluster.join(machine);
       co_await pass(60);
       co_await run("INSERT INTO k.c (k, v) VALUES (1, 7)", Consistency::all);
-      // Changes of the schema come from the first machine.
+      // Changes of the schema come from the first machine. In an idle ring, the third could take the lead when it is cut off.
+      co_await run("ALTER TABLE k.c WITH comment = 'awake'", Consistency::quorum);
       cluster.network.cut(cluster.world(0).net, cluster.world(2).net);
       co_await run("ALTER TABLE k.c DROP v", Consistency::quorum);
       co_await run("ALTER TABLE k.c ADD v int", Consistency::quorum);
