@@ -248,6 +248,12 @@ def unattended():
         assert len(short) <= site.counts["incomplete"], f"windows are short but not counted: {list(short.items())[:60]}"
         assert site.counts["incomplete"] <= windows / 100, "few windows are incomplete"
         assert 0.9 * TABLE_BYTES <= gateway.peak_table_bytes <= 1.2 * TABLE_BYTES, "the table reaches its limit, and stays within 1.2 times that"
+        # While timestamps continue from a clock that was ahead, a gap in the change log counts although no window may be short.
+        if "rollup_incomplete" in site.warnings():
+            assert site.counts["incomplete"] > 0, "health warns only of windows that were counted"
+            done(gateway.command("status", "--dismiss", "rollup_incomplete"))
+        else:
+            assert not short, "health warns of short windows"
         assert site.warnings() - CLOCK_FINDINGS == {"uplink_losses"}, site.warnings()
         done(gateway.command("uplink", "noted", "cloud"))
         assert not site.warnings() - CLOCK_FINDINGS, site.warnings()
