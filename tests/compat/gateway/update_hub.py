@@ -48,7 +48,7 @@ class UpdateHub(Node):
         return until("the site reports its outcome", outcome, 2 * WAIT_SECONDS)
 
     def expect_stop(self) -> None:
-        assert "1 of 1 site" in self.rollout()["stopped"]
+        assert self.rollout()["stopped"] == "the first site could not install it", self.rollout()
         until("the hub has the finding", lambda: "rollout of an update has stopped" in self.run("status").out)
 
 
