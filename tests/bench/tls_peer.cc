@@ -74,7 +74,8 @@ Status talk_over_standard_streams(bool is_client, const std::string& pem) {
     if (is_open) {
       TRY(size, channel->read(in, piece, reply));
     }
-    MUST(::write(STDOUT_FILENO, reply.data(), reply.size()) == std::ssize(reply));
+    // The peer may have ended by now, and even an empty write would then raise SIGPIPE.
+    if (!reply.empty()) MUST(::write(STDOUT_FILENO, reply.data(), reply.size()) == std::ssize(reply));
     if (size) return BytesView(piece.data(), *size) == "hello" ? Status{} : fail(Errc::io, "another record arrived");
     reply.clear();
     received.erase(0, received.size() - in.size());
