@@ -101,13 +101,13 @@ std::string_view symbol_of(TokenKind kind) {
 }
 
 // What is between the quotes, as Cassandra's messages have it.
-std::string meaning_of(const Token& token) {
+std::string meaning_of(const Lexeme& token) {
   if (token.kind == TokenKind::string) return string_content_of(token);
   if (token.kind == TokenKind::quoted_name && token.text.size() > 2) return identifier_of(token);
   return std::string(token.text);
 }
 
-std::string quoted_input(const Token& token) {
+std::string quoted_input(const Lexeme& token) {
   return token.kind == TokenKind::end ? "'<EOF>'" : "'" + shortened(meaning_of(token)) + "'";
 }
 
@@ -128,25 +128,25 @@ Cursor::Cursor(std::string_view text) : text_(text), lexer_(text) {
   token_ = lex();
 }
 
-Token Cursor::lex() {
+Lexeme Cursor::lex() {
   if (++tokens_ - free_tokens_ > kStatementTokensMax) {
     fail({Errc::invalid, "A statement of more than " + std::to_string(kStatementTokensMax) +
                              " words and symbols is too long: use bind markers or several statements"});
     return token_;
   }
-  const Token next = lexer_.next();
+  const Lexeme next = lexer_.next();
   const bool is_number = next.kind == TokenKind::integer || next.kind == TokenKind::floating;
   if (next.kind == TokenKind::colon || (is_number && token_.kind == TokenKind::minus)) ++free_tokens_;
   return next;
 }
 
-Token Cursor::peek() {
+Lexeme Cursor::peek() {
   if (failed()) return token_;
   Lexer ahead = lexer_;
   return ahead.next();
 }
 
-bool Cursor::is_identifier(const Token& token) {
+bool Cursor::is_identifier(const Lexeme& token) {
   if (token.kind == TokenKind::word) return !is_reserved(token.keyword);
   if (token.kind == TokenKind::quoted_name) return token.text.size() > 2;  // "" is nobody's name
   // A name such as P1Y looks like an ISO duration, which is a duration only where a value may stand.
@@ -156,7 +156,7 @@ bool Cursor::is_identifier(const Token& token) {
 void Cursor::advance() {
   if (failed()) return;
   if (token_.kind == TokenKind::invalid) return fail_invalid_token();
-  const Token next = lex();
+  const Lexeme next = lex();
   if (!failed()) token_ = next;
 }
 
@@ -277,7 +277,7 @@ void Cursor::fail(Error error) {
 }
 
 // Past the last token there is no line, as Cassandra has it.
-void Cursor::fail_at(const Token& token, const std::string& message) {
+void Cursor::fail_at(const Lexeme& token, const std::string& message) {
   if (token.kind == TokenKind::end && token.text.data() == text_.data() + text_.size())
     return fail({Errc::syntax, "line 0:-1 " + message});
   fail_at(static_cast<size_t>(token.text.data() - text_.data()), message);
@@ -292,7 +292,7 @@ void Cursor::fail_at(size_t offset, const std::string& message) {
         SyntaxPosition{static_cast<size_t>(line), static_cast<size_t>(column)}});
 }
 
-std::string Cursor::snippet_around(const Token& token) const {
+std::string Cursor::snippet_around(const Lexeme& token) const {
   if (token.kind == TokenKind::end) return "";
   const size_t offset = static_cast<size_t>(token.text.data() - text_.data());
   size_t from = offset > kSnippetBytesMax ? offset - kSnippetBytesMax : 0;
@@ -313,7 +313,7 @@ size_t Cursor::snippet_begin(size_t offset) const {
   size_t pieces = 0, end = 0;
   const auto add = [&](size_t at) { last[pieces++ % kSnippetPieces] = at; };
   Lexer again(text_);
-  for (Token token = again.next(); token.kind != TokenKind::end && token.kind != TokenKind::invalid;
+  for (Lexeme token = again.next(); token.kind != TokenKind::end && token.kind != TokenKind::invalid;
        token = again.next()) {
     const auto at = static_cast<size_t>(token.text.data() - text_.data());
     if (at > end) add(end);  // blanks, comments

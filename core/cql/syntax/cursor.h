@@ -22,12 +22,12 @@ class Cursor {
  public:
   explicit Cursor(std::string_view text);
 
-  const Token& token() const { return token_; }
-  Token peek();  // the token after the current one
+  const Lexeme& token() const { return token_; }
+  Lexeme peek();  // the token after the current one
   bool is(TokenKind kind) const { return token_.kind == kind; }
   bool is(Keyword keyword) const { return token_.keyword == keyword; }
   bool is_identifier() const { return is_identifier(token_); }
-  static bool is_identifier(const Token& token);
+  static bool is_identifier(const Lexeme& token);
 
   void advance();
   bool accept(TokenKind kind);
@@ -42,7 +42,7 @@ class Cursor {
   // Where trying and going back is the clear way. Nothing but types is parsed on trial, so markers need no undoing.
   struct Place {
     const char* position;
-    Token token;
+    Lexeme token;
   };
   Place here() const { return {lexer_.position(), token_}; }
   void go_back_to(const Place& place);
@@ -62,17 +62,17 @@ class Cursor {
  private:
   friend class Deeper;
   friend class Chain;
-  Token lex();
+  Lexeme lex();
   void fail_invalid_token();
   void descend(int levels);
-  void fail_at(const Token& token, const std::string& message);  // prefixes "line 1:7 "
+  void fail_at(const Lexeme& token, const std::string& message);  // prefixes "line 1:7 "
   void fail_at(size_t offset, const std::string& message);
   size_t snippet_begin(size_t offset) const;
-  std::string snippet_around(const Token& token) const;  // " (SELECT * [FORM]...)"
+  std::string snippet_around(const Lexeme& token) const;  // " (SELECT * [FORM]...)"
 
   std::string_view text_;
   Lexer lexer_;
-  Token token_;
+  Lexeme token_;
   std::optional<Error> error_;
   std::vector<BindMarker> markers_;
   size_t tokens_ = 0, free_tokens_ = 0;  // free: add nothing to the tree

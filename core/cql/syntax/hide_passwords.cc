@@ -88,7 +88,7 @@ std::string hide_secrets(std::string_view text) {
   std::string shown;
   Lexer lexer(text);
   for (int words = 0; words < 2; ++words) {
-    const Token token = lexer.next();
+    const Lexeme token = lexer.next();
     if (token.kind != TokenKind::word || token.keyword == K_NONE) break;
     shown += std::string(token.text) + " ";
   }

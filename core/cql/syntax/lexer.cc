@@ -38,7 +38,7 @@ bool is_blank(char c) { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
 }  // namespace
 
-Token Lexer::next() {
+Lexeme Lexer::next() {
   problem_ = "";
   if (!skip_blanks()) return invalid("mismatched character '<EOF>' expecting '*'", end_);
   if (at_ == end_) return {TokenKind::end, K_NONE, {end_, 0}};
@@ -69,18 +69,18 @@ bool Lexer::skip_blanks() {
   return true;
 }
 
-Token Lexer::word() {
+Lexeme Lexer::word() {
   if (is_hex_digit(*at_))
     if (const char* end = scan_uuid(at_, end_)) return token(TokenKind::uuid, end);
   if (const char* end = scan_iso_duration(at_, end_)) return token(TokenKind::duration, end);
   const char* end = at_ + 1;
   while (end != end_ && is_word_character(*end)) ++end;
-  Token result = token(TokenKind::word, end);
+  Lexeme result = token(TokenKind::word, end);
   result.keyword = keyword_of(result.text);
   return result;
 }
 
-Token Lexer::number_or_uuid() {
+Lexeme Lexer::number_or_uuid() {
   if (const char* end = scan_uuid(at_, end_)) return token(TokenKind::uuid, end);
   if (const char* end = scan_blob(at_, end_)) return token(TokenKind::blob, end);
   if (const char* end = scan_duration(at_, end_)) return token(TokenKind::duration, end);
@@ -89,7 +89,7 @@ Token Lexer::number_or_uuid() {
   return token(floating ? TokenKind::floating : TokenKind::integer, end);
 }
 
-Token Lexer::quoted(char quote, TokenKind kind) {
+Lexeme Lexer::quoted(char quote, TokenKind kind) {
   const char* close = closing_quote(at_ + 1, end_, quote);
   if (close == end_) {
     return invalid(
@@ -99,14 +99,14 @@ Token Lexer::quoted(char quote, TokenKind kind) {
   return token(kind, close + 1);
 }
 
-Token Lexer::dollar_string() {
+Lexeme Lexer::dollar_string() {
   const std::string_view rest{at_ + 2, static_cast<size_t>(end_ - at_ - 2)};
   const size_t close = rest.find("$$");
   if (close == std::string_view::npos) return invalid("mismatched character '<EOF>' expecting '$$'", end_);
   return token(TokenKind::string, at_ + 2 + close + 2);
 }
 
-Token Lexer::symbol() {
+Lexeme Lexer::symbol() {
   const char second = ahead(1);
   const auto one_or_two = [&](TokenKind one, char wanted, TokenKind two) {
     return second == wanted ? token(two, at_ + 2) : token(one, at_ + 1);
@@ -158,24 +158,24 @@ Token Lexer::symbol() {
   return invalid("no viable alternative at character", end);
 }
 
-Token Lexer::token(TokenKind kind, const char* end) {
-  const Token result{kind, K_NONE, {at_, static_cast<size_t>(end - at_)}};
+Lexeme Lexer::token(TokenKind kind, const char* end) {
+  const Lexeme result{kind, K_NONE, {at_, static_cast<size_t>(end - at_)}};
   at_ = end;
   return result;
 }
 
-Token Lexer::invalid(const char* problem, const char* end) {
-  const Token result = token(TokenKind::invalid, end);
+Lexeme Lexer::invalid(const char* problem, const char* end) {
+  const Lexeme result = token(TokenKind::invalid, end);
   problem_ = problem;
   return result;
 }
 
-std::string identifier_of(const Token& token) {
+std::string identifier_of(const Lexeme& token) {
   if (token.kind == TokenKind::quoted_name) return undouble(token.text.substr(1, token.text.size() - 2), '"');
   return lower_case(token.text);
 }
 
-std::string string_content_of(const Token& token) {
+std::string string_content_of(const Lexeme& token) {
   if (token.text.front() == '$') return std::string(token.text.substr(2, token.text.size() - 4));
   return undouble(token.text.substr(1, token.text.size() - 2), '\'');
 }

@@ -52,7 +52,8 @@ enum class TokenKind : uint8_t {
   minus_equal,
 };
 
-struct Token {
+// Not named Token, which would hide the ring's tokens in the headers of this namespace.
+struct Lexeme {
   TokenKind kind = TokenKind::end;
   Keyword keyword = K_NONE;  // of a word
   std::string_view text;     // as written, quotes included; its address is its place in the text
@@ -62,7 +63,7 @@ class Lexer {
  public:
   explicit Lexer(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {}
 
-  Token next();
+  Lexeme next();
   const char* problem() const { return problem_; }  // of the last token, when it was invalid
 
   const char* position() const { return at_; }
@@ -70,13 +71,13 @@ class Lexer {
 
  private:
   bool skip_blanks();  // false: a comment does not end
-  Token word();
-  Token number_or_uuid();
-  Token quoted(char quote, TokenKind kind);
-  Token dollar_string();
-  Token symbol();
-  Token token(TokenKind kind, const char* end);
-  Token invalid(const char* problem, const char* end);
+  Lexeme word();
+  Lexeme number_or_uuid();
+  Lexeme quoted(char quote, TokenKind kind);
+  Lexeme dollar_string();
+  Lexeme symbol();
+  Lexeme token(TokenKind kind, const char* end);
+  Lexeme invalid(const char* problem, const char* end);
   char ahead(size_t n) const { return static_cast<size_t>(end_ - at_) > n ? at_[n] : '\0'; }
 
   const char* at_;
@@ -84,7 +85,7 @@ class Lexer {
   const char* problem_ = "";
 };
 
-std::string identifier_of(const Token& token);      // a word folded to lower case, or a quoted name unescaped
-std::string string_content_of(const Token& token);  // of a string token, unescaped
+std::string identifier_of(const Lexeme& token);      // a word folded to lower case, or a quoted name unescaped
+std::string string_content_of(const Lexeme& token);  // of a string token, unescaped
 
 }  // namespace ringlet::cql

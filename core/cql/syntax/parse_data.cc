@@ -32,7 +32,7 @@ Usings parse_usings(Cursor& c, int allowed) {
 // JSON and DISTINCT are names too: `SELECT json, distinct FROM t`.
 bool accept_modifier(Cursor& c, Keyword keyword) {
   if (!c.is(keyword)) return false;
-  const Token next = c.peek();
+  const Lexeme next = c.peek();
   switch (next.kind) {
     case TokenKind::word:
       return next.keyword != K_AS && next.keyword != K_FROM && c.accept(keyword);
@@ -138,7 +138,7 @@ void parse_json_values(Cursor& c, Insert& insert) {
 bool parse_if(Cursor& c, std::vector<Condition>& conditions) {
   if (!c.accept(K_IF)) return false;
   if (c.is(K_EXISTS)) {  // unless it is a column of that name
-    const Token next = c.peek();
+    const Lexeme next = c.peek();
     const bool ends = next.kind == TokenKind::end || next.kind == TokenKind::semicolon || next.kind == TokenKind::word;
     if (ends && next.keyword != K_IN && next.keyword != K_CONTAINS) return c.accept(K_EXISTS);
   }

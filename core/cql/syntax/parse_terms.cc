@@ -8,7 +8,7 @@ namespace {
 
 Term parse_operand(Cursor& c);  // a term without operators around it
 
-std::optional<Literal::Kind> literal_kind(const Token& token) {
+std::optional<Literal::Kind> literal_kind(const Lexeme& token) {
   switch (token.kind) {
     case TokenKind::string:
       return Literal::Kind::string;
@@ -41,7 +41,7 @@ std::optional<Literal::Kind> literal_kind(const Token& token) {
   }
 }
 
-std::string literal_text(const Token& token, Literal::Kind kind) {
+std::string literal_text(const Lexeme& token, Literal::Kind kind) {
   switch (kind) {
     case Literal::Kind::string:
       return string_content_of(token);
@@ -62,7 +62,7 @@ std::string literal_text(const Token& token, Literal::Kind kind) {
 // Is the minus at the current token the sign of the literal that touches it?
 bool at_sign(Cursor& c) {
   if (!c.is(TokenKind::minus)) return false;
-  const Token next = c.peek();
+  const Lexeme next = c.peek();
   if (next.text.data() != c.token().text.data() + 1) return false;
   const auto kind = literal_kind(next);
   return kind == Literal::Kind::integer || kind == Literal::Kind::floating || kind == Literal::Kind::duration;

@@ -85,7 +85,7 @@ TypeName parse_type(Cursor& c) {
   const Deeper deeper(c);
   if (c.is(TokenKind::string)) return TypeName{.kind = TypeName::Kind::custom, .name = c.string()};
   if (c.token().kind == TokenKind::word && c.peek().kind == TokenKind::less) {
-    const Token word = c.token();
+    const Lexeme word = c.token();
     const auto kind = generic_kind(word.keyword);
     if (kind || word.keyword == K_FROZEN) {
       c.advance();

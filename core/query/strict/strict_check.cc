@@ -37,8 +37,8 @@ constexpr const char* kLargeIndexedValue = "an indexed value of 64 KiB or more";
 
 Status check_marker_names(std::string_view text, const std::vector<cql::BindMarker>& markers) {
   cql::Lexer lexer(text);
-  cql::Token previous;
-  for (cql::Token token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
+  cql::Lexeme previous;
+  for (cql::Lexeme token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
     if (previous.kind != cql::TokenKind::colon || !cql::is_reserved(token.keyword)) continue;
     const std::string word = cql::identifier_of(token);
     if (std::ranges::any_of(markers, [&word](const cql::BindMarker& marker) { return marker.name == word; }))

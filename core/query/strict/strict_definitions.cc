@@ -44,8 +44,8 @@ Status check_bare_values(std::string_view text) {
   using enum cql::Keyword;
   constexpr cql::Keyword kAddedKeywords[] = {K_BETWEEN, K_BYPASS, K_CACHE, K_TIMEOUT, K_FILL, K_HAVING};
   cql::Lexer lexer(text);
-  cql::Token previous;
-  for (cql::Token token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
+  cql::Lexeme previous;
+  for (cql::Lexeme token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
     if (previous.kind != cql::TokenKind::equal || token.kind != cql::TokenKind::word) continue;
     if (token.keyword != K_NONE && std::ranges::count(kAddedKeywords, token.keyword) == 0) continue;
     const std::string word = cql::identifier_of(token);
@@ -58,9 +58,9 @@ Status check_bare_values(std::string_view text) {
 // Cassandra needs ASC or DESC after each column of CLUSTERING ORDER BY.
 Status check_order_directions(std::string_view text) {
   cql::Lexer lexer(text);
-  cql::Token previous;
+  cql::Lexeme previous;
   bool is_in_order = false;
-  for (cql::Token token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
+  for (cql::Lexeme token = lexer.next(); token.kind != cql::TokenKind::end; previous = token, token = lexer.next()) {
     is_in_order |= token.keyword == cql::K_BY;
     if (!is_in_order || (token.kind != cql::TokenKind::comma && token.kind != cql::TokenKind::close_paren)) continue;
     if (previous.keyword != cql::K_ASC && previous.keyword != cql::K_DESC)

@@ -176,7 +176,7 @@ Resource parse_resource(Cursor& c) {
     c.advance();
     return parse_all_resource(c);
   }
-  const Token next = c.peek();
+  const Lexeme next = c.peek();
   const bool name_follows = Cursor::is_identifier(next) || next.kind == TokenKind::string;
   if (name_follows && c.accept(K_ROLE)) return {Resource::Kind::role, {std::nullopt, parse_role_name(c)}, {}};
   if (name_follows && (c.accept(K_MBEAN) || c.accept(K_MBEANS)))

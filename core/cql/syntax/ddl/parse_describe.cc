@@ -48,7 +48,7 @@ std::optional<What> one_of(Keyword keyword) {
 
 // Many of these words are names too: a word that is followed by what cannot be its object is the name of anything.
 bool ends_after_word(Cursor& c) {
-  const Token next = c.peek();
+  const Lexeme next = c.peek();
   return next.kind == TokenKind::end || next.kind == TokenKind::semicolon || next.keyword == K_WITH;
 }
 

@@ -12,13 +12,13 @@ namespace {
 std::vector<std::string> texts_of(std::string_view text) {
   std::vector<std::string> texts;
   Lexer lexer(text);
-  for (Token token = lexer.next(); token.kind != TokenKind::end; token = lexer.next()) texts.emplace_back(token.text);
+  for (Lexeme token = lexer.next(); token.kind != TokenKind::end; token = lexer.next()) texts.emplace_back(token.text);
   return texts;
 }
 
 TokenKind only_kind_of(std::string_view text) {
   Lexer lexer(text);
-  const Token token = lexer.next();
+  const Lexeme token = lexer.next();
   CAPTURE(text);
   CHECK_EQ(token.text, text);
   CHECK_EQ(lexer.next().kind, TokenKind::end);
