@@ -117,6 +117,8 @@ class History:
     def remarks(self, statement, outcomes):
         """What one has to know of the table to judge a difference."""
         remarks = " -- expired" if EXPIRE in self.done else ""
+        if not outcomes[0].error and any(line.startswith("false") for line in outcomes[0].shown()[:1]):
+            remarks += " -- not applied"
         if any("USING 'sai'" in text for text in [*self.made, *(s.text for s in self.done)]):
             frozen = [c.name for c in self.table.columns if c.type.kind in ("list", "set", "map") and not c.type.cells]
             vectors = [c.name for c in self.table.columns if c.type.kind == "vector"]

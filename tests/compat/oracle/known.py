@@ -24,6 +24,7 @@ KNOWN = [
     ("^rows and invalid", r"IN \(\)", "", "Invalid null value in condition", "Cassandra looks at no other condition where one can match nothing"),
     ("^rows and invalid", " IF .* (AND|IF) ", "", "Invalid comparison with|Invalid negative", "Cassandra judges conditions in an order of its own"),
     ("^invalid and rows", " IF .* (AND|IF) ", "Invalid comparison with|Invalid negative", "", "Cassandra judges conditions in an order of its own"),
+    ("^rows and invalid", " IF .* -- not applied", "", "In call to function", "Cassandra computes a conditional write's values only if it applies"),
     ("^rows$", r"SELECT (JSON|.*to_json\().*\[", "", "", "Cassandra shows a null in a list that a selection makes as an empty value"),
     ("names|PREPARE", "''", "", "", "Cassandra names a column by a text without doubling its quotes"),
     ("^rows$", r"JSON.*AS timestamp\)", "", "", "Cassandra shows years before the first without their sign"),
