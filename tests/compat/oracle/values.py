@@ -243,7 +243,8 @@ class Type:
     def random_scalar(self, rng, may_be_empty):
         roll = rng.random()
         if roll < EMPTY_SHARE and may_be_empty and self.kind not in ("ascii", "blob", "text"):  # these have a literal for it
-            return Value(f"blob_as_{self.kind}(0x)", b"", '""')
+            # Cassandra reads "" in JSON as false, and Ringlet deliberately does not.
+            return Value(f"blob_as_{self.kind}(0x)", b"", "false" if self.kind == "boolean" else '""')
         chosen = rng.choice(EXTREMES[self.kind] if roll > 1 - EXTREME_SHARE else SCALARS[self.kind][1])
         literal, data = chosen if isinstance(chosen, tuple) else (chosen, SCALARS[self.kind][2](chosen))
         text = unquoted(literal) if literal[0] == "'" else literal

@@ -82,6 +82,7 @@ TEST_SUITE("json_value") {
     CHECK_EQ(through(TypeKind::inet, "\"::1\""), "\"0:0:0:0:0:0:0:1\"");
     CHECK_EQ(through(TypeKind::blob, "\"0xCAFE\""), "\"0xcafe\"");
     CHECK_EQ(through(TypeKind::boolean, "\"TRUE\""), "true");
+    CHECK_EQ(from_json(*of(TypeKind::boolean), {.kind = JsonValue::Kind::string}).value(), Bytes());
     CHECK_EQ(through(TypeKind::text, "\"a\\\"\\u0001\\n\\u00e9\""), "\"a\\\"\\u0001\\n\xC3\xA9\"");
   }
   TEST_CASE("collections, tuples and user types") {
