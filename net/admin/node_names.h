@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "core/catalog/ring.h"
 #include "core/node/node.h"
 #include "net/admin/routes.h"
 

@@ -10,6 +10,7 @@
 #include "core/features/overview/display_links.h"
 #include "core/node/node.h"
 #include "core/query/limit_warnings.h"
+#include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
 #include "net/admin/overview_json.h"
 #include "net/admin/rules/put.h"

@@ -3,6 +3,7 @@
 
 #include "core/features/backup/remote_backups.h"
 #include "core/node/node.h"
+#include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
 #include "core/replication/rules/current_copies.h"
 

@@ -16,6 +16,7 @@
 #include "core/features/spec/feature_spec.h"
 #include "core/node/node.h"
 #include "core/query/limited_access.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet::overview {
 namespace {

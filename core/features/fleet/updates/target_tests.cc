@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/catalog/catalog.h"
 #include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/setup/applier.h"
 #include "core/features/uplink/records.h"

@@ -7,6 +7,7 @@
 #include "core/features/ingest/service/mqtt_sources.h"
 #include "core/features/ingest/service/rule_trial.h"
 #include "core/node/node.h"
+#include "core/replication/rules/node_info.h"
 
 namespace ringlet::ingest {
 namespace {
