@@ -13,6 +13,7 @@ ALLOWED = {
     "core/cql/syntax/cursor.cc": "it completes a message that it is building",
     "core/features/lake/lake_snapshot.cc": "it rewords a path, and decides nothing else",
     "core/storage/metadata/sqlite_database.cc": "it avoids naming a path twice, and decides nothing else",
+    "core/data/json.cc": "it removes the JSON library's code from a message, and decides nothing else",
     "core/query/read_limits.cc": "it inserts a clause into a message, and decides nothing else",
     "core/features/backup/remote_backups_work.cc": "it rewords a snapshot's name, and decides nothing else",
     "net/admin/setup/setup_file.cc": "it adds a file and a line to a message and hides its secrets, and decides nothing else",
