@@ -5,7 +5,8 @@
 // damages bytes that are there, or appends raw bytes, or a group that holds anything. Without damage every record must come
 // back; with damage, whatever comes back must be one of those written, whole. Only where the input gave the bytes themselves
 // may there be another: libFuzzer copies records out of the corpus' sound segments to the very offset they were made for, and
-// is told what a checksum was compared with.
+// is told what a checksum was compared with. Such a record inside a payload may come back only after a reported hole, in
+// which the header around it was lost.
 // The input is scanned as it is, too.
 #include <algorithm>
 #include <cstdint>
@@ -32,7 +33,13 @@ struct Script {
   uint64_t synced = 0, table_at = 0;  // the last record that has its table whole
   bool damaged = false;
   std::vector<std::pair<uint64_t, uint64_t>> forged;  // from, to: bytes that are the input's own
+  std::vector<std::pair<uint64_t, uint64_t>> payloads;
 };
+
+bool inside_payload(const Script& script, uint64_t begin, uint64_t end) {
+  return std::ranges::any_of(script.payloads,
+                             [&](const auto& range) { return begin >= range.first && end <= range.second; });
+}
 
 bool touches_forged(const Script& script, uint64_t begin, uint64_t end) {
   return std::ranges::any_of(script.forged,
@@ -46,6 +53,7 @@ void append(Script& script, BytesView payload, bool sync, bool table_elsewhere) 
   if (!elsewhere) script.table_at = at;
   const RecordHeader header{static_cast<uint32_t>(payload.size()), script.synced, ShardId{0}, 1, {}, {}};
   encode(header, payload, kSegment, at, script.bytes, elsewhere ? back : 0);
+  script.payloads.emplace_back(script.bytes.size() - payload.size(), script.bytes.size());
   script.written.emplace(payload);
   ++script.records;
 }
@@ -101,15 +109,20 @@ Script run(ByteReader& in) {
 
 uint64_t check(const Script& script, std::optional<uint64_t> end) {
   uint64_t trace = 0, last = 0;
+  std::optional<uint64_t> first_embedded;
   const auto visit = [&](const FoundRecord& record, uint64_t at) -> Status {
     MUST(at > last && at <= script.bytes.size());
-    MUST(script.written.contains(std::string(record.payload)) || touches_forged(script, at - record.bytes, at));
+    if (!script.written.contains(std::string(record.payload)) && !touches_forged(script, at - record.bytes, at)) {
+      MUST(inside_payload(script, at - record.bytes, at));
+      first_embedded = first_embedded.value_or(at);
+    }
     last = at;
     trace = hash64(record.payload, trace + at);
     return {};
   };
   const LogScan scan = scan_log_segment(script.bytes, kSegment, end, visit);
   MUST(scan.end <= script.bytes.size());
+  if (first_embedded) MUST(!scan.holes.empty() && scan.holes.front().end < *first_embedded);
   for (const LogScan::Hole& hole : scan.holes) MUST(hole.begin < hole.end && hole.end <= script.bytes.size());
   if (!script.damaged && !end) MUST(scan.records == script.records && scan.holes.empty() && !scan.torn_tail);
   return trace;
