@@ -3,7 +3,7 @@
 #
 # Sources are found by folder: a new file needs no line here. A folder without sources is an interface library, so that
 # links can be written before the code is. The compiler and the sysroot come from the preset (CMakePresets.json).
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)  # the policies of 4.4; a bare Debian 12, which must build this, has 3.25
 project(ringlet VERSION 0.5.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/toolchains/cmake)

@@ -108,7 +108,7 @@ def unusable_profile():
     """a stale profile builds without a warning, and a missing or damaged one with a warning that says what to do"""
     with Folder() as folder:
         (folder / "CMakeLists.txt").write_text(f"""
-            cmake_minimum_required(VERSION 3.25)
+            cmake_minimum_required(VERSION 3.25...4.4)
             project(ringlet CXX)
             include({ROOT}/toolchains/cmake/profile.cmake)
             add_compile_options(-Werror)
