@@ -113,7 +113,7 @@ export function reportForm({ table, names, fields }, { chosen, field, aggregate,
         ? { month }
         : { from: first.value(), to: new Date(Date.parse(last.value()) + day).toISOString().slice(0, 10) }),
       every: every.value(),
-      aggregate: /** @type {keyof aggregates} */ (figure.value()),
+      aggregate: /** @type {keyof typeof aggregates} */ (figure.value()),
       time_zone: timeZone.value(),
       decimal_comma: notation.value() === "comma",
       ...(places.value() ? { round: Number(places.value()) } : {}),

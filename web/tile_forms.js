@@ -67,7 +67,7 @@ export function pinForm({ table, names }, chosen, chart) {
         value: "The latest value",
         total: "The total of the latest values",
         chart: "This chart",
-      }).filter(([name]) => isOffered[/** @type {keyof isOffered} */ (name)]),
+      }).filter(([name]) => isOffered[/** @type {keyof typeof isOffered} */ (name)]),
       isPlain ? "value" : "chart",
     ),
     series = selectField(

@@ -22,49 +22,36 @@ need() {
 # has_version OLDEST COMMAND...: whether the command exists and prints at least that version.
 has_version() { dpkg --compare-versions "$("${@:2}" 2>&1 | grep -oE '[0-9]+(\.[0-9]+)*' | sed -n 1p)" ge "$1" && command -v "$2" >/dev/null; }
 
-# need_version OLDEST "COMMAND ARGUMENT..." PACKAGE...: installs Debian's packages if the command is missing or older, and prefers them.
-need_version() {
-  has_version "$1" $2 && return
-  install_packages "${@:3}"
-  has_version "$1" $2 || PATH=/usr/bin:$PATH
-  has_version "$1" $2 || die "these tests need ${2%% *} $1 or later, which this system does not package: install it"
-}
-
-# private_tool NAME FILL: puts NAME/bin of the user's cache on the PATH. The first time, the function FILL fills that folder.
+# private_tool NAME PACKAGE...: puts these packages of conda-forge first on the PATH. They are kept in the folder NAME of the user's cache.
 private_tool() {
+  local folder=$user_cache/$1
   mkdir -p "$user_cache"
   (
     flock 7
-    [ -e "$user_cache/$1/complete" ] || { rm -rf "${user_cache:?}/$1" && "$2" "$user_cache/$1" && touch "$user_cache/$1/complete"; }
-  ) 7>"$user_cache/$1.lock" || die "cannot install $1: install it yourself, and put it on the PATH"
-  PATH=$user_cache/$1/bin:$PATH
+    [ ! -e "$folder/complete" ] || exit 0
+    rm -rf "$folder"
+    micromamba create -y -q -p "$folder" --override-channels -c conda-forge "${@:2}" >/dev/null && touch "$folder/complete"
+  ) 7>"$folder.lock" || die "these tests need ${*:2}, and micromamba is missing or could not install that: install it, and put it on the PATH"
+  PATH=$folder/bin:$PATH
 }
 
-# Debian 12 has Node.js 18.
-need_node() {
-  need npm nodejs npm
-  has_version 20 node --version || private_tool node-20 fetch_node
-}
-fetch_node() {
-  if command -v micromamba >/dev/null; then
-    micromamba create -y -q -p "$1" --override-channels -c conda-forge nodejs=20 >/dev/null
-  else
-    npm install --global --prefix "$1" --no-audit --no-fund --loglevel=error "node-linux-$(node -p process.arch)@20.19.5"
-  fi
+# need_version OLDEST "COMMAND ARGUMENT..." PACKAGE: a language that is newer than Debian's. The one on the PATH is preferred.
+need_version() { has_version "$1" $2 || private_tool "$3-$1" "$3>=$1"; }
+need_node() { need_version 26 "node --version" nodejs; }
+need_go() { need_version 1.27 "go version" go-nocgo; }
+need_rust() { need_version 1.100 "cargo --version" rust && need cc gcc libc6-dev; }
+need_java() { need_version 25 "javac --version" openjdk; }
+
+# Cassandra 5, and some applications that are tested with it, do not start on a later Java.
+need_java_17() {
+  local debians=/usr/lib/jvm/java-17-openjdk-$(arch_of release)/bin
+  if [ -x "$debians/java" ]; then PATH=$debians:$PATH; else private_tool openjdk-17 openjdk=17; fi
 }
 
-need_go() { need_version 1.19 "go version" golang-go ca-certificates; }
-# Debian 13's backport runs on any Linux.
-need_recent_go() { has_version 1.25 go version || private_tool go-1.26 fetch_go; }
-fetch_go() (
-  source "$root/toolchains/private_apt.sh"
-  apt=$(arch_of release)-go
-  mkdir "$1" && cd "$1" && private_apt_setup "$apt" trixie-backports && private_apt "$apt" download -qq golang-1.26-{go,src} || exit
-  for package in *.deb; do dpkg -x "$package" . && rm "$package" || exit; done
-  ln -s usr/lib/go-1.26/bin bin
-)
-
-need_java() { need_version 17 "javac --version" default-jdk-headless; }
+# The drivers have no builds for a later Python than that of .python-version.
+python_release=$(<"$root/.python-version")
+has_python() { "python$python_release" -c 'import ensurepip' 2>/dev/null; }
+need_python() { has_python || private_tool "python-$python_release" "python=$python_release"; }
 
 # unpack PACKAGE PATH: one program of a Debian package, into the current folder. Installing the package would start a server.
 unpack() {
@@ -82,18 +69,23 @@ unpack() {
 stale() { [ "$(cat "$1" 2>/dev/null)" != "$(cat "${@:2}" | sha256sum)" ]; }
 fresh() { cat "${@:2}" | sha256sum >"$1"; }
 
+# The Python of all virtual environments. Debian's is enough for the main level, which must run on a bare machine.
+base_python() { if has_python; then say "python$python_release"; else say python3; fi }
+
 # new_venv: an empty ./venv. It gets a copy of pip, because installing that takes seconds each time.
 new_venv() {
-  local template=$root/build/cache/venv
+  local base template
+  base=$(base_python)
+  template=$root/build/cache/venv-$("$base" -c 'import platform; print(platform.python_version())')
   (
     flock 8
-    if stale "$template/installed" "$(command -v python3)"; then
-      python3 -c 'import ensurepip' 2>/dev/null || install_packages python3 python3-venv
-      python3 -m venv --clear "$template"
-      fresh "$template/installed" "$(command -v python3)"
+    if [ ! -e "$template/installed" ]; then
+      "$base" -c 'import ensurepip' 2>/dev/null || install_packages python3 python3-venv
+      "$base" -m venv --clear "$template"
+      touch "$template/installed"
     fi
   ) 8>"$template.lock"
-  python3 -m venv --clear --without-pip venv
+  "$base" -m venv --clear --without-pip venv
   cp -a "$template/lib" venv
 }
 
@@ -102,20 +94,24 @@ python_with() {
   local requirements=$1 folder=$PWD
   [ $# -eq 1 ] || folder=$root/build/cache/$2
   python=$folder/venv/bin/python
+  case ${folder##*/} in python | releases) ;; *) need_python ;; esac
   mkdir -p "$folder"
   (
     cd "$folder"
     flock 9
-    if stale installed "$requirements"; then
+    if stale installed "$requirements" "$root/.python-version"; then
       new_venv
       "$python" -m pip install --quiet --disable-pip-version-check -r "$requirements"
-      fresh installed "$requirements"
+      fresh installed "$requirements" "$root/.python-version"
     fi
   ) 9>"$folder/installing.lock"
 }
 
 # Maven only downloads, which is too short for the optimising JIT to pay off.
-maven() { MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -q -B -Dmaven.repo.local="$RINGLET_CACHE/repository" "$@"; }
+maven() {
+  need_version 3.10 "mvn --version" maven
+  MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -q -B -Dmaven.repo.local="$RINGLET_CACHE/repository" "$@"
+}
 
 # java_with POM FOLDER [SOURCE...]: FOLDER/lib then holds these libraries with all that they need, FOLDER/classes these files compiled.
 java_with() {
@@ -124,11 +120,10 @@ java_with() {
   need_java
   mkdir -p "$folder"
   if stale "$folder/installed" "$pom"; then
-    need mvn maven
     rm -rf "$folder/lib"
     cp "$pom" "$folder"
     (cd "$folder" && maven -DincludeScope=runtime -DoutputDirectory="$folder/lib" \
-      org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies)
+      org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies)
     fresh "$folder/installed" "$pom"
   fi
   [ $# -gt 0 ] || return 0

@@ -1,10 +1,10 @@
 module ciphers
 
-go 1.19
+go 1.27
 
 require lukechampine.com/adiantum v1.1.1
 
 require (
-	golang.org/x/crypto v0.23.0 // indirect
-	golang.org/x/sys v0.20.0 // indirect
+	golang.org/x/crypto v0.62.0 // indirect
+	golang.org/x/sys v0.51.0 // indirect
 )

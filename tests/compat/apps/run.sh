@@ -10,9 +10,8 @@ long="zipkin kairosdb janusgraph reaper jaeger temporal"
 java_archive() {  # FILE GROUP:ARTIFACT:VERSION[:jar:CLASSIFIER]: one archive that holds all that it needs
   need_java
   if [ -f "$1" ] && [ "$(cat "$1.version" 2>/dev/null)" = "$2" ]; then return; fi
-  need mvn maven
   rm -rf archive
-  maven -Dartifact="$2" -DoutputDirectory="$RINGLET_CACHE/archive" org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy
+  maven -Dartifact="$2" -DoutputDirectory="$RINGLET_CACHE/archive" org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy
   mv archive/*.jar "$1"
   printf '%s\n' "$2" >"$1.version"
 }
@@ -27,7 +26,7 @@ get_reaper() { java_with "$here/reaper/pom.xml" reaper "$here/reaper/Migrate.jav
 
 # Jaeger's suite is compiled with the storage that it tests: a thousand packages, the first time.
 get_jaeger() {
-  need_recent_go
+  need_go
   mkdir -p jaeger
   ! stale jaeger/compiled "$here"/jaeger/* || (
     cp "$here"/jaeger/* jaeger
@@ -42,7 +41,7 @@ get_jaeger() {
 get_temporal() {
   local module=go.temporal.io/server@v1.29.1
   if [ -d temporal/source ] && [ "$(readlink temporal/source)" = "$GOMODCACHE/$module" ]; then return; fi
-  need_recent_go
+  need_go
   mkdir -p temporal
   go mod download "$module"
   go -C "$GOMODCACHE/$module" test -c -vet=off -p 2 -gcflags='all=-N -l -dwarf=false' -o "$PWD/temporal/suite" ./common/persistence/tests

@@ -1,13 +1,13 @@
 module ringlet/compat1
 
-go 1.19
+go 1.27
 
 require (
-	github.com/gocql/gocql v1.6.0
+	github.com/gocql/gocql v1.7.0
 	gopkg.in/inf.v0 v0.9.1
 )
 
 require (
-	github.com/golang/snappy v0.0.3 // indirect
+	github.com/golang/snappy v1.0.0 // indirect
 	github.com/hailocab/go-hostpool v0.0.0-20160125115350-e80d13ce29ed // indirect
 )

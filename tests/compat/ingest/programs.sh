@@ -9,7 +9,7 @@ need_mosquitto() {
 need_telegraf() {
   local sources
   [ ! -x telegraf ] || return 0
-  need_recent_go
+  need_go
   say "building Telegraf"
   sources=$(go mod download -json github.com/influxdata/telegraf@v1.37.2 | python3 -c 'import json, sys; print(json.load(sys.stdin)["Dir"])')
   (cd "$sources" && go build -o "$RINGLET_CACHE/telegraf" -tags "custom,$1" ./cmd/telegraf)

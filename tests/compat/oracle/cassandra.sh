@@ -9,13 +9,12 @@ set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
 fetch() {
-  need_java
+  need_java_17
   stale installed "$here/pom.xml" || return 0
-  need mvn maven
   rm -rf lib
   cp "$here/pom.xml" .
   maven -DincludeScope=runtime -DoutputDirectory="$RINGLET_CACHE/lib" \
-    org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
   fresh installed "$here/pom.xml"
 }
 
@@ -78,6 +77,6 @@ start() {
 case ${1:-} in
   start) start "${@:2}" ;;
   stop) [ ! -f "${2:?}/pid" ] || kill "$(cat "$2/pid")" 2>/dev/null || true ;;
-  nodetool) java "@$here/java.args" -Xms32m -XX:TieredStopAtLevel=1 -cp "lib/*" org.apache.cassandra.tools.NodeTool -h 127.0.0.1 -p "${@:2}" ;;
+  nodetool) need_java_17 && java "@$here/java.args" -Xms32m -XX:TieredStopAtLevel=1 -cp "lib/*" org.apache.cassandra.tools.NodeTool -h 127.0.0.1 -p "${@:2}" ;;
   *) die "usage: cassandra.sh start DIR CQL_PORT PEER_PORT [HOST SEED] | stop DIR | nodetool JMX_PORT WORD..." ;;
 esac

@@ -4,7 +4,7 @@
 set -euo pipefail
 source "$(dirname "$0")/../lib.sh"
 
-need_version 1.88 "cargo --version" cargo-web rustc-web gcc libc6-dev ca-certificates
+need_rust
 
 mkdir -p source
 if stale locked "$here/versions.lock" "$here/Cargo.toml"; then

@@ -6,8 +6,8 @@ import zlib
 from rules.layers import folder_table
 from tree import Rule
 
-TOP = {".ci", ".clang-format", ".clangd", ".dockerignore", ".gitignore", "CMakeLists.txt", "CMakePresets.json", "Containerfile",
-       "CHANGELOG.md", "LICENSE", "README.md", "SECURITY.md", "cli", "core", "firmware", "net", "tests", "toolchains", "web"}
+TOP = {".ci", ".clang-format", ".clangd", ".dockerignore", ".gitignore", ".python-version", "CMakeLists.txt", "CMakePresets.json",
+       "Containerfile", "CHANGELOG.md", "LICENSE", "README.md", "SECURITY.md", "cli", "core", "firmware", "net", "tests", "toolchains", "web"}
 TESTS = {"bench", "compat", "cql", "crash", "fuzz", "golden", "groups", "raft", "sim", "tidy", "unit"}
 WITHOUT_README = {".ci", "tests/groups"}  # one script; one file for each line of tests/groups.txt
 

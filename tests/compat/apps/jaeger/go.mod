@@ -1,6 +1,6 @@
 module ringlet/compat/jaeger
 
-go 1.24
+go 1.27
 
 require (
 	github.com/jaegertracing/jaeger v1.62.0
