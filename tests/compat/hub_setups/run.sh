@@ -6,10 +6,11 @@ source "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/compat/ingest/programs.sh
 source "$here/../ingest/programs.sh"
 
+need_mosquitto
+export PATH=$PWD:$PATH
 if [ $# -gt 0 ]; then # the group fleet
-  need_mosquitto
   RINGLET_0_4=$("$here/../releases/unpack.sh" 17eb2ff)
-  export RINGLET_0_4 PATH=$PWD:$PATH
+  export RINGLET_0_4
 fi
 cd "$here"
 PYTHONPATH=..:../site_access exec python3 -B hub_setups_test.py "$@"
