@@ -80,6 +80,12 @@ def done(outcome):
     return outcome
 
 
+def unpack_layer(layer, folder):
+    """Keeps owners and modes, as a container engine does. Python's tarfile drops them from 3.14 on."""
+    folder.mkdir()
+    subprocess.run(["tar", "-xpf", layer, "--numeric-owner", "-C", folder], check=True)
+
+
 def refused(outcome, *words):
     """Exit code 1 and one line on stderr that names what is wrong."""
     assert outcome.code == 1, outcome

@@ -7,7 +7,7 @@ import tarfile
 from pathlib import Path
 
 from lan import Host, Lab, Lan, kill, run
-from suite import BINARY, ROOT
+from suite import BINARY, ROOT, unpack_layer
 
 RELEASE = ROOT / "toolchains/release"
 
@@ -23,8 +23,7 @@ class Image:
         [manifest] = json.loads((packed / "manifest.json").read_text())
         [self.tag] = manifest["RepoTags"]
         self.config = json.loads((packed / manifest["Config"]).read_text())["config"]
-        with tarfile.open(packed / manifest["Layers"][0]) as tar:
-            tar.extractall(self.root, numeric_owner=True)
+        unpack_layer(packed / manifest["Layers"][0], self.root)
 
 
 class Container(Host):

@@ -2,14 +2,12 @@
 
 import contextlib
 import filecmp
-import io
 import json
 import os
 import shutil
 import ssl
 import subprocess
 import sys
-import tarfile
 
 from answers import until
 from box import Box
@@ -31,8 +29,8 @@ def system(folder, binary, version, built):
     tree = folder / f"system-{version}"
     if binary == PREVIOUS:
         archived = subprocess.run(["git", "-C", ROOT, "archive", f"{RELEASE}:{ETC}"], capture_output=True, check=True).stdout
-        with tarfile.open(fileobj=io.BytesIO(archived)) as scripts:
-            scripts.extractall(tree / "etc")
+        (tree / "etc").mkdir(parents=True)
+        subprocess.run(["tar", "-xC", tree / "etc"], input=archived, check=True)  # tarfile refuses the absolute link resolv.conf
     else:
         shutil.copytree(ROOT / ETC, tree / "etc", symlinks=True)
     (tree / "bin").mkdir()

@@ -16,7 +16,7 @@ import tarfile
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
-from suite import ROOT, Folder, done, free_port, refused, ringlet, run_all, test  # noqa: E402
+from suite import ROOT, Folder, done, free_port, refused, ringlet, run_all, test, unpack_layer  # noqa: E402
 
 DIST = ROOT / "build/dist"
 BARE = os.environ["RINGLET_BARE_DEBIAN"]
@@ -179,8 +179,7 @@ def image_is_used():
         manifest = json.loads(blob(json.loads((folder / "image/index.json").read_text())["manifests"][0]))
         config = json.loads(blob(manifest["config"]))["config"]
         (folder / "layer.tar.gz").write_bytes(blob(manifest["layers"][0]))
-        with tarfile.open(folder / "layer.tar.gz") as layer:
-            layer.extractall(folder / "root", numeric_owner=True)
+        unpack_layer(folder / "layer.tar.gz", folder / "root")
         assert (folder / "root/etc/ssl/certs/ca-certificates.crt").read_text().count("BEGIN CERTIFICATE") > 100
         port, http_port = free_port(), free_port()
         command = ["chroot", f"--userspec={config['User']}", folder / "root", "/usr/bin/ringlet", *config["Cmd"], "--cql-port", port, "--http-port", http_port]

@@ -20,7 +20,7 @@ from cassandra.auth import PlainTextAuthProvider
 from cassandra.cluster import Cluster
 from lan import new_lab, run
 from statements import BOTH, ONLY_RINGLET, SIMPLE, outcomes
-from suite import BINARY, ROOT, Folder, Node, done, refused, run_all, test
+from suite import BINARY, ROOT, Folder, Node, done, refused, run_all, test, unpack_layer
 
 # What the modules of Testcontainers for Java, Go and Python pass to the container.
 TESTCONTAINERS_VARIABLES = ["CASSANDRA_SNITCH=GossipingPropertyFileSnitch", "CASSANDRA_ENDPOINT_SNITCH=GossipingPropertyFileSnitch",
@@ -37,8 +37,7 @@ def unpack_test_image(folder: Path) -> dict[str, Any]:
         tar.extractall(folder / "packed")
     [manifest] = json.loads((folder / "packed/manifest.json").read_text())
     assert manifest["RepoTags"] == ["ringlet-for-tests:VERSION"]
-    with tarfile.open(folder / "packed" / manifest["Layers"][0]) as tar:
-        tar.extractall(folder / "root", numeric_owner=True)
+    unpack_layer(folder / "packed" / manifest["Layers"][0], folder / "root")
     return dict(json.loads((folder / "packed" / manifest["Config"]).read_text())["config"])
 
 
