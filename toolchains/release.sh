@@ -21,14 +21,31 @@ dist=build/dist
 # What this host can run says the man page and the rest: the words are the same in every build.
 words() { build/release/ringlet "$@"; }
 
-# The licences of everything that ends up in the binary, with the text that Debian's package has of it.
+# deb_files ARCH PACKAGE: the files of one package of the sysroot, as a tar archive.
+deb_files() {
+  local debs=${RINGLET_DEBS:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlet/debs}
+  dpkg --fsys-tarfile "$debs/$(awk -v p="$2" '$1 == p {print $2}' "build/sysroot/$1/.packages")"
+}
+
+# licence_text ARCH PACKAGE: from mbedTLS's source, or from Debian's package, whose documents may be a link to those of another package.
+licence_text() (
+  if [ "$2" = mbedtls ]; then
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    cd "$work" && cmake -E tar xf "$root/build/sysroot/$1/.mbedtls-source" && cat mbedtls-*/LICENSE
+  else
+    owner=$(deb_files "$1" "$2" | tar -tv | awk -v path="./usr/share/doc/$2" '$6 == path && $7 == "->" {print $8}')
+    deb_files "$1" "${owner:-$2}" | tar -xO "./usr/share/doc/${owner:-$2}/copyright"
+  fi
+)
+
+# The licences of everything that ends up in the binary.
 third_party_licenses() {
-  local debs=${RINGLET_DEBS:-${XDG_CACHE_HOME:-$HOME/.cache}/ringlet/debs} package name licence file
+  local package name licence
   while IFS='|' read -r package name licence _; do
     read -r package <<<"$package"
     printf '==== %s: %s\n' "$(echo $name)" "$(echo $licence)"
-    file=$(awk -v p="$package" '$1 == p {print $2}' "build/sysroot/$1/.packages")
-    dpkg --fsys-tarfile "$debs/$file" | tar -xO "./usr/share/doc/$package/copyright" 2>/dev/null || true
+    licence_text "$1" "$package" || die "the licence text of $package was not found: add the package that has it to toolchains/packages/sysroot.txt"
   done < <(lines_of toolchains/packages/components.txt && say 'ca-certificates | Mozilla CA certificates, in the package and the images | MPL-2.0')
 }
 

@@ -166,6 +166,18 @@ def tarball_is_used():
 
 
 @test
+def licences_are_included():
+    """The tarball has the licence text of every library, also of those that Debian keeps in another package, and of mbedTLS."""
+    with tarfile.open(only("*.tar.gz")) as tar:
+        [member] = [each for each in tar if each.name.endswith("/third-party-licenses.txt")]
+        _, *parts = re.split(r"^==== (.+): .*\n", tar.extractfile(member).read().decode(), flags=re.MULTILINE)
+    texts = dict(zip(parts[::2], parts[1::2], strict=True))
+    assert not (missing := [name for name, text in texts.items() if not text.strip()]), missing
+    assert "Apache License" in texts["mbedtls"] and "Redistributions in binary form" in texts["re2"]
+    assert "GCC RUNTIME LIBRARY EXCEPTION" in texts["libstdc++"]
+
+
+@test
 def image_is_used():
     """The container's image has the content that its hashes say, and its own command serves whoever has claimed it, with nothing else beside."""
     with Folder() as folder, tarfile.open(only("ringlet-[0-9]*.oci.tar")) as tar:
