@@ -32,6 +32,7 @@ class Authority:
     def __init__(self, folder, name):
         self.folder, self.pem, self.key = folder, folder / f"{name}.pem", folder / f"{name}.key"
         made("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", 30, "-subj", f"/CN={name}",
+             "-addext", "keyUsage=critical,keyCertSign,cRLSign",  # Python requires it of a CA from 3.13 on
              "-keyout", self.key, "-out", self.pem)
 
     def sign(self, name, alternative, days=30):
