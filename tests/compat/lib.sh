@@ -42,7 +42,7 @@ need_go() { need_version 1.27 "go version" go-nocgo; }
 need_rust() { need_version 1.100 "cargo --version" rust && need cc gcc libc6-dev; }
 need_java() { need_version 25 "javac --version" openjdk; }
 
-# Cassandra 5, and some applications that are tested with it, do not start on a later Java.
+# Cassandra 5 sets a security policy, which Java 25 refuses.
 need_java_17() {
   local debians=/usr/lib/jvm/java-17-openjdk-$(arch_of release)/bin
   if [ -x "$debians/java" ]; then PATH=$debians:$PATH; else private_tool openjdk-17 openjdk=17; fi
