@@ -142,7 +142,9 @@ export function tileCard({ open, edit }) {
     const { chart, lines } = tile;
     caption.textContent = !chart
       ? tile.total
-        ? "total"
+        ? lines.length > 1
+          ? "total of each"
+          : "total"
         : ""
       : span(chart.range_ms) +
         (chart.aggregate === "avg"

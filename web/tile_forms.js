@@ -36,7 +36,8 @@ async function readTile(name) {
 
 /** @type {(label: string, tiles: Tile[]) => string} */
 function freeName(label, tiles) {
-  const stem = label.toLowerCase().match(/\w+/g)?.join("-").slice(0, 60) ?? "tile";
+  const stem =
+    label.toLowerCase().normalize("NFKD").replace(/\p{M}/gu, "").match(/\w+/g)?.join("-").slice(0, 60) ?? "tile";
   for (let n = 1; ; n++) {
     const name = n === 1 ? stem : `${stem}-${n}`;
     if (!tiles.some((tile) => tile.name === name)) return name;
@@ -65,7 +66,9 @@ export function pinForm({ table, names }, chosen, chart) {
       "Show",
       Object.entries({
         value: "The latest value",
-        total: "The total of the latest values",
+        total: chart.group_by
+          ? `A total of the latest values for each ${say(chart.group_by).textContent}`
+          : "The total of the latest values",
         chart: "This chart",
       }).filter(([name]) => isOffered[/** @type {keyof typeof isOffered} */ (name)]),
       isPlain ? "value" : "chart",

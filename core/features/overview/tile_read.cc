@@ -25,7 +25,8 @@ constexpr size_t kLookBackRowsMax = 100'000, kPaceRowsMax = 1000, kPageBytesMax 
 constexpr size_t kAlikeWarningsMax = 3, kTotalSeriesMax = 1000;
 constexpr int32_t kFirstPageRows = 64, kPageRows = 1000;
 constexpr int64_t kClockSkewMs = 60'000;
-constexpr series::Window kAllTimes{-12'000'000'000'000, 100'000'000'000'000};  // what a time UUID can hold
+// The search for the latest reading has no start, because a range that starts in removed rows gets a warning.
+constexpr series::Window kAllTimes{INT64_MIN, 100'000'000'000'000};  // until the last time that a time UUID can hold
 
 using Cells = std::vector<std::optional<BytesView>>;
 

@@ -32,6 +32,7 @@ test("A customer logs in, sees only their own readings and alerts, and downloads
     await asAdmin("/write?db=solar&precision=ms", [...readings("miller", 120), ...readings("chen", 700), "chen_private v=1"].join("\n"));
     await asAdmin("/api/v1/alerts", { name: "high", kind: "above", keyspace: "solar", table: "meter", column: "kwh", limit: 100, every_seconds: 1 });
     await asAdmin("/api/v1/overview/tiles", { name: "roofs", kind: "chart", keyspace: "solar", table: "meter", columns: ["kwh"], group_by: "customer" });
+    await asAdmin("/api/v1/query", { text: "ALTER KEYSPACE solar WITH retention = {'max_age': '5y'}" });
     await until("both alerts fire", async () => (await asAdmin("/api/v1/alerts")).firing.length === 2);
 
     const office = await logIn(url, "admin");
@@ -57,7 +58,10 @@ test("A customer logs in, sees only their own readings and alerts, and downloads
       same(/chen|1,?400/.exec(await shown.locator("body").innerText()), null);
     }
     same(await page.getByRole("navigation", { name: "Views" }).getByRole("link").allInnerTexts(), ["Overview", "Data", "Alerts"]);
-    for (const shown of [wall, page]) await showsOnlyOwn(shown, "240");
+    for (const shown of [wall, page]) {
+      await showsOnlyOwn(shown, "240");
+      same(await shown.locator(".tile-warning").allInnerTexts(), []);
+    }
     await page.getByRole("main").getByRole("button", { name: "roofs" }).click();
     await page.getByRole("button", { name: "Report…" }).waitFor();
     await showsOnlyOwn(page, "miller");

@@ -79,7 +79,7 @@ test("A total adds each series' latest value once, names silent ones, and is not
       roof = (tags, watts, count, age = 0) =>
         Array.from({ length: count }, (_, n) => `roofs,${tags} w=${watts - n} ${now - (age + n) * minute}`),
       lines = [roof("customer=a,n=1", 3000, 30), roof("customer=a,n=2", 2000, 3), roof("customer=b,n=3", 500, 9, 90), `roofs,customer=b,n=4 other=1 ${now}`],
-      address = (aggregate) => `${url}/#/chart/${encodeURIComponent(JSON.stringify(["solar", "roofs", [], ["w"], { by: "", aggregate }]))}`;
+      address = (aggregate, by = "") => `${url}/#/chart/${encodeURIComponent(JSON.stringify(["solar", "roofs", [], ["w"], { by, aggregate }]))}`;
     await fetch(`${url}/write?db=solar&precision=ms`, { method: "POST", body: lines.flat().join("\n") });
     const page = await open(address("sum"));
     await page.getByText("This is not the total of their latest values").waitFor();
@@ -103,6 +103,32 @@ test("A total adds each series' latest value once, names silent ones, and is not
     await page.goto(`${url}/#/overview`);
     await page.locator(".tile").first().getByText("5,500").waitFor();
     await page.locator(".tile").first().getByText("Silent for").waitFor();
+    await page.locator(".tile").nth(2).getByText("total of each").waitFor();
+    await page.goto(address("avg", "customer"));
+    await page.getByText("Loading…").waitFor({ state: "hidden" });
+    await press(page, "Pin to Overview");
+    await page.getByLabel("Label").fill("Alle Dächer");
+    await page.getByLabel("Show").selectOption("A total of the latest values for each customer");
+    await submit(page, "Pin");
+    same((await readTiles(url)).at(-1).name, "alle-dacher");
+  }));
+
+test("A tile of current values has no warning when retention has removed old readings", () =>
+  withNodes(async ({ start }) => {
+    const { url } = await start(),
+      now = Date.now(),
+      table = { keyspace: "solar", table: "roofs", columns: ["w"] };
+    await query("CREATE KEYSPACE solar WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}", {}, url);
+    await query("CREATE TABLE solar.roofs (roof text, time timestamp, w double, PRIMARY KEY (roof, time))", {}, url);
+    for (const time of [now - 40 * 1440 * minute, now - (30 * 1440 - 10) * minute, now])
+      await query(`INSERT INTO solar.roofs (roof, time, w) VALUES ('a', ${time}, 7) USING TIMESTAMP ${time}000`, {}, url);
+    await query("ALTER TABLE solar.roofs WITH retention = {'max_age': '30d'}", {}, url);
+    await until("an older range warns", async () =>
+      /no longer keeps/.test(JSON.stringify(await query("SELECT sum(w) FROM solar.roofs WHERE roof = 'a' AND time > 0", {}, url))),
+    );
+    await call(url, tilesPath, { name: "total", kind: "total", ...table });
+    await call(url, tilesPath, { name: "each", kind: "chart", ...table, group_by: "roof" });
+    same((await readTiles(url)).map(({ lines, warnings }) => [lines[0].value, warnings]), [[7, []], [7, []]]);
   }));
 
 test("The routes of readings use the caller's login, and reject what does not fit the table", () =>
