@@ -16,7 +16,7 @@ import {
   zoneField,
 } from "./form.js";
 import { ask, mayManage } from "./node.js";
-import { bytes, many, span, when } from "./words.js";
+import { bytes, many, sentence, span, when } from "./words.js";
 
 /**
  * @typedef {object} Schedule
@@ -28,8 +28,17 @@ import { bytes, many, span, when } from "./words.js";
  * @property {boolean} encrypted
  * @property {string} last_backup
  * @property {number} seconds_since_success
+ * @property {boolean} may_be_older
  * @property {string} problem
- * @typedef {{ kind: string, name: string, destination: string, percent: number, problem?: string, ended_ms?: number }} Job
+ * @typedef {object} Job
+ * @property {string} kind
+ * @property {string} name
+ * @property {string} destination
+ * @property {number} percent
+ * @property {string} [problem]
+ * @property {boolean} [complete]
+ * @property {string[]} [notes]
+ * @property {number} [ended_ms]
  */
 
 const path = "/api/v1/remote-backups",
@@ -201,15 +210,17 @@ function addTarget() {
   made.addEventListener("input", () => (warning.hidden = !encrypt.control.checked));
 }
 
+/** The age of a schedule's last backup in words. @type {(schedule: Schedule) => string} */
+const backupAge = ({ seconds_since_success, may_be_older }) =>
+  (may_be_older ? "at least " : "") + span(seconds_since_success * 1000);
+
 /**
  * @param {Schedule} schedule
  * @param {Job | null} running
  */
-function targetRow(
-  { destination, every_seconds, at, time_zone, keep, encrypted, last_backup, seconds_since_success, problem },
-  running,
-) {
-  const last = last_backup ? `The last backup is ${span(seconds_since_success * 1000)} old.` : "No backup yet.";
+function targetRow(schedule, running) {
+  const { destination, every_seconds, at, time_zone, keep, encrypted, last_backup, problem } = schedule;
+  const last = last_backup ? `The last backup is ${backupAge(schedule)} old.` : "No backup yet.";
   const state = running?.destination === destination ? `Running: ${Math.floor(running.percent)} %.` : last;
   const time = at ? ` at ${at} (${time_zone || "UTC"})` : "";
   const remove = () =>
@@ -246,21 +257,26 @@ function targetRow(
  * @param {Job} job
  * @param {boolean} isRunning
  */
-function jobLine({ kind, name, destination, percent, problem, ended_ms }, isRunning) {
+function jobLine({ kind, name, destination, percent, problem, complete, notes = [], ended_ms }, isRunning) {
   const end = ended_ms ? ` (${when(ended_ms)})` : "",
-    state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed${end}: ${problem}` : `is complete${end}.`;
+    result = complete ? `is complete${end}.` : [`is incomplete${end}.`, ...notes.map(sentence)].join(" "),
+    state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed${end}: ${problem}` : result;
   const job =
     { restore: `restore of ${name} from`, backup: `backup ${name} to`, verify: `verification of ${name} at` }[kind] ??
     `deletion of ${name} at`;
-  return h("p", { class: problem ? "failed" : "quiet" }, prose(`The ${job} ${destination} ${state}`));
+  return h(
+    "p",
+    { class: problem ? "failed" : isRunning || complete ? "quiet" : "warned" },
+    prose(`The ${job} ${destination} ${state}`),
+  );
 }
 
 /** The age in words of the newest backup of a schedule that works; null if there is none. @param {Schedule[]} schedules */
 function latestAge(schedules) {
-  const ages = schedules
+  const [latest] = schedules
     .filter(({ last_backup, problem }) => last_backup && !problem)
-    .map((schedule) => schedule.seconds_since_success);
-  return ages.length > 0 ? span(Math.min(...ages) * 1000) : null;
+    .sort((a, b) => a.seconds_since_success - b.seconds_since_success);
+  return latest ? backupAge(latest) : null;
 }
 
 /** Whether a job is one that no schedule's row reports. @type {(job: Job, schedules: Schedule[]) => boolean} */
@@ -279,7 +295,7 @@ function headlineOf(schedules, last) {
   if (schedules.some(({ problem }) => problem)) return ["Scheduled backups are failing.", "The reason is below."];
   if (last?.kind === "backup" && isByHand(last, schedules))
     return [
-      `The latest backup ${last.problem ? "failed" : "succeeded"}.`,
+      `The latest backup ${last.problem ? "failed" : last.complete ? "succeeded" : "is incomplete"}.`,
       age ? `The latest scheduled one is ${age} old.` : schedules.length > 0 ? purpose : "No backup is scheduled.",
     ];
   if (age) return [`The latest backup is ${age} old.`, purpose];

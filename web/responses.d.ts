@@ -337,6 +337,7 @@ export interface BackupOutcome {
   transferred_bytes: number;
   notes: string[];
   problem: string;
+  complete: boolean;
   ended_ms?: number;
 }
 
@@ -352,6 +353,7 @@ export interface BackupSchedule {
   seconds_until_due: number;
   overdue: boolean;
   problem: string;
+  may_be_older: boolean;
 }
 
 export interface Backups {

@@ -32,9 +32,9 @@ void print_schedule(const Json& schedule) {
               grouped(count_in(schedule, "keep")).c_str(),
               schedule.at("encrypted") == true ? "encrypted" : "not encrypted");
   const std::string last = shown_text(schedule, "last_backup"), problem = shown_text(schedule, "problem");
-  const std::string done = last.empty()
-                               ? "no backup yet"
-                               : "last backup " + last + ", " + span_in(schedule, "seconds_since_success") + " ago";
+  const std::string age =
+      (schedule.value("may_be_older", false) ? "at least " : "") + span_in(schedule, "seconds_since_success");
+  const std::string done = last.empty() ? "no backup yet" : "last backup " + last + ", " + age + " ago";
   const std::string next =
       count_in(schedule, "seconds_until_due") == 0 ? "now" : "in " + span_in(schedule, "seconds_until_due");
   std::printf("  %s%s; the next is due %s\n", schedule.at("overdue") == true ? "OVERDUE: " : "", done.c_str(),
@@ -118,8 +118,10 @@ void print_remote_status(const Json& status) {
   }
   if (const Json& last = status.at("last"); last.is_object()) {
     const std::string problem = shown_text(last, "problem");
-    std::printf("last job: %s: %s\n", job_words(last).c_str(),
-                problem.empty() ? "done" : ("FAILED: " + problem).c_str());
+    const bool lacks_rows = problem.empty() && !last.value("complete", true);
+    const std::string state = problem.empty() ? "done" : "FAILED: " + problem;
+    std::printf("last job: %s: %s%s\n", job_words(last).c_str(), state.c_str(), lacks_rows ? ", but INCOMPLETE" : "");
+    if (lacks_rows) print_remote_notes(last);
   }
   print_remote_notes(status);
 }

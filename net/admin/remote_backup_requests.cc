@@ -47,7 +47,7 @@ void serialize(Archive& archive, ScheduleStatus& s) {
       .target = {{.url = s.destination}}, .every_seconds = s.every_seconds, .keep = s.keep, .time = s.time};
   archive(schedule, shown("encrypted", s.is_encrypted), shown("last_backup", s.last_backup),
           shown("seconds_since_success", s.seconds_since_success), shown("seconds_until_due", s.seconds_until_due),
-          shown("overdue", s.is_overdue), shown("problem", s.problem));
+          shown("overdue", s.is_overdue), shown("problem", s.problem), shown("may_be_older", s.may_be_older));
 }
 
 template <class Archive>
@@ -64,7 +64,7 @@ void serialize(Archive& archive, BackupOutcome& outcome) {
   archive(shown("kind", kKindNames[static_cast<size_t>(outcome.kind)]), shown("name", outcome.name),
           shown("destination", outcome.destination), shown("files", outcome.counts.files),
           shown("bytes", outcome.counts.bytes), shown("transferred_bytes", outcome.counts.moved_bytes),
-          shown("notes", outcome.notes), shown("problem", outcome.error),
+          shown("notes", outcome.notes), shown("problem", outcome.error), shown("complete", outcome.is_complete()),
           shown("ended_ms", outcome.ended.raw / 1000).only_if(outcome.ended.raw != 0));
 }
 
@@ -318,10 +318,12 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .responds(schedules.listing)
           .returns(
               "`running` (null, or `kind`, `name`, `destination`, `step`, `nodes` and this node's `percent`), `last` "
-              "(the previous job, with its `problem` and `ended_ms`) and `schedules`, each with `destination`, "
+              "(the previous job, with its `problem`, `notes`, `complete` and `ended_ms`) and `schedules`, each with "
+              "`destination`, "
               "`every_seconds`, "
               "`keep`, "
-              "`encrypted`, `last_backup`, `seconds_since_success`, `seconds_until_due`, `overdue` and `problem`."),
+              "`encrypted`, `last_backup`, `seconds_since_success`, `seconds_until_due`, `overdue` and `problem`. "
+              "With `may_be_older`, no trusted clock dates the last backup, so its age leaves out outages."),
       show_status);
   add(of_backup("POST", "/api/v1/remote-backups", "Backs up the ring to a directory or an S3 bucket.")
           .field("scheduled", field::boolean, kScheduledHelp)

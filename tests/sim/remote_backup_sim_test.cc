@@ -1,6 +1,7 @@
 // Backups to a simulated disk and restores from it, while power fails, clocks jump and rings change size.
 #include <doctest/doctest.h>
 
+#include "core/features/backup/backup_spec.h"
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/rollup/rollups.h"
@@ -354,6 +355,28 @@ Task<void> schedule_at_night(SimWorld& world) {
   require_ok(co_await gateway.driver.stop());
 }
 
+Task<void> schedule_without_trusted_clock(SimWorld& world) {
+  BackupGateway gateway(world);
+  world.clock.set_synchronized(false);
+  world.clock.set_wall(Timestamp{int64_t{1'900'025'880} * 1'000'000});  // 01:58 in Berlin
+  co_await gateway.begin();
+  const ScheduleTime time{"02:00", "Europe/Berlin"};
+  require_ok(co_await gateway.backups().schedule(usb_stick(), 86400, 3, nullptr, time));
+  co_await let_pass(world.clock, seconds(900));
+  CHECK(gateway.last_backup().ends_with("-000002"));
+  require_ok(co_await gateway.driver.stop());
+  world.clock.jump_wall(seconds(int64_t{12} * 3600));
+  require_ok(co_await gateway.driver.start(1));
+  co_await let_pass(world.clock, seconds(60));
+  CHECK_EQ(backups_check(gateway.backups().status(), false).text,
+           "on a schedule; the latest is less than an hour old, not counting outages");
+  world.clock.set_synchronized(true);
+  co_await let_pass(world.clock, seconds(int64_t{12} * 3600));
+  CHECK(gateway.last_backup().ends_with("-000003"));
+  CHECK_EQ(backups_check(gateway.backups().status(), false).text, "on a schedule; the latest is less than an hour old");
+  require_ok(co_await gateway.driver.stop());
+}
+
 Task<void> schedule_before_format_5(SimCluster& cluster) {
   cluster.node(0).options().versions.supported = FormatVersion{4};
   co_await cluster.found({});
@@ -479,6 +502,11 @@ TEST_SUITE("remote_backup_sim") {
 
   TEST_CASE("sim: a backup is taken at its time of day, and once when the node has been off at that time") {
     run_sim(1, schedule_at_night);
+  }
+
+  TEST_CASE(
+      "sim: without a trusted clock, a new schedule keeps its first time of day, and a backup's age is a minimum") {
+    run_sim(1, schedule_without_trusted_clock);
   }
 
   TEST_CASE("sim: a time of day needs format version 5") {

@@ -40,6 +40,7 @@ namespace {
 constexpr uint8_t kVersion = 1, kTwoPhaseVersion = 2, kTimeOfDayVersion = 2;
 constexpr uint64_t kRetrySecondsMin = 300, kOverdueMarginSeconds = 600;
 constexpr int64_t kScheduleHourSeconds = 3600, kScheduleDaySeconds = 86400;
+constexpr int64_t kDriftSecondsMin = 30, kRunningPerDrift = 4;
 constexpr std::string_view kRecordName = "a stored record of remote backups";
 
 void job_fields(Fields& f, BackupJob& j) {
@@ -91,13 +92,14 @@ Status check_schedule_time(const ScheduleTime& time, uint64_t every_seconds) {
 // Until the time of day comes for which the last attempt does not stand. It is 0 if that has passed while the node was off.
 uint64_t seconds_until_time(const BackupSchedule& schedule, const RunningAge& age, Timestamp trusted_now,
                             Timestamp wall) {
-  const bool is_dated = schedule.attempt.trusted_at.raw > 0 && trusted_now >= schedule.attempt.trusted_at;
   const int64_t now = (trusted_now.raw > 0 ? trusted_now : wall).raw / 1'000'000;
   const auto running = static_cast<int64_t>(seconds_since(schedule.attempt, age, Timestamp{0}));
   const auto every = static_cast<int64_t>(schedule.every_seconds);
-  // Running time dates the attempt only roughly. Without the added hour, a clock that drifts would repeat the backup.
+  // Running time dates the attempt only roughly. Without a margin, a clock that drifts would repeat the backup. The margin starts
+  // small, so that an attempt shortly before the time of day, such as a new schedule's first, does not stand for that time.
+  const int64_t margin = std::min(kScheduleHourSeconds, kDriftSecondsMin + (running / kRunningPerDrift));
   const int64_t attempted =
-      is_dated ? schedule.attempt.trusted_at.raw / 1'000'000 : now - running + kScheduleHourSeconds;
+      is_dated(schedule.attempt, trusted_now) ? schedule.attempt.trusted_at.raw / 1'000'000 : now - running + margin;
   const int64_t due = last_time_of_day(schedule.time.zone, parse_time_of_day(schedule.time.at).value_or(0), attempted,
                                        every / kScheduleDaySeconds);
   return static_cast<uint64_t>(std::max<int64_t>(0, std::min(due - now, every + 2 * kScheduleHourSeconds - running)));
@@ -203,9 +205,13 @@ void RunningAge::advance(const ScheduleMark& mark, uint64_t by_millis) {
   sequence = mark.sequence;
 }
 
+bool is_dated(const ScheduleMark& mark, Timestamp trusted_now) {
+  return mark.trusted_at.raw > 0 && trusted_now >= mark.trusted_at;
+}
+
 uint64_t seconds_since(const ScheduleMark& mark, const RunningAge& age, Timestamp trusted_now) {
   const uint64_t running = age.sequence == mark.sequence ? age.millis / 1000 : 0;
-  if (mark.trusted_at.raw <= 0 || trusted_now < mark.trusted_at) return running;
+  if (!is_dated(mark, trusted_now)) return running;
   return std::max(running, static_cast<uint64_t>(trusted_now.raw - mark.trusted_at.raw) / 1'000'000);
 }
 

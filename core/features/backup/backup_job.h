@@ -74,6 +74,8 @@ struct BackupOutcome {
   std::vector<RestoredTable> tables;
   std::string kept;    // the snapshot of what a restore replaced
   Timestamp ended{0};  // 0: not recorded
+
+  bool is_complete() const { return error.empty() && missing.empty(); }
 };
 
 struct BackupJob {
@@ -146,6 +148,8 @@ struct ScheduleAges {
 };
 using AgesBySchedule = std::map<std::string, ScheduleAges>;
 
+// Whether the clock was trusted at the mark and is now. Otherwise, only the running time since the mark is known.
+bool is_dated(const ScheduleMark& mark, Timestamp trusted_now);
 // The running time since a mark, or the time by the wall clock if that is longer and was trusted then and now.
 uint64_t seconds_since(const ScheduleMark& mark, const RunningAge& age, Timestamp trusted_now);
 // A time of day follows the wall clock even if that is not trusted, but no clock delays a backup by more than two hours of running time.

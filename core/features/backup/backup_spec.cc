@@ -81,19 +81,23 @@ std::optional<Finding> backups_failing(const std::vector<std::string>& problems)
 }
 
 HealthCheck backups_check(const RemoteBackupStatus& status, bool shares_disk) {
-  std::optional<uint64_t> age;
+  const ScheduleStatus* latest = nullptr;
   for (const ScheduleStatus& schedule : status.schedules) {
     if (!schedule.problem.empty()) return {"Backups", "a scheduled backup has failed", "warn"};
     if (schedule.is_overdue) return {"Backups", "a scheduled backup is overdue", "warn"};
-    if (!schedule.last_backup.empty()) age = std::min(age.value_or(UINT64_MAX), schedule.seconds_since_success);
+    if (!schedule.last_backup.empty() &&
+        (latest == nullptr || schedule.seconds_since_success < latest->seconds_since_success))
+      latest = &schedule;
   }
-  if (!age) return {"Backups", status.schedules.empty() ? "none scheduled" : "the first is not complete yet", "quiet"};
+  if (latest == nullptr)
+    return {"Backups", status.schedules.empty() ? "none scheduled" : "the first is not complete yet", "quiet"};
   if (shares_disk) return {"Backups", "on a schedule, to the same disk", "warn"};
-  const uint64_t hours = *age / 3600;
+  const uint64_t hours = latest->seconds_since_success / 3600;
   const std::string text = hours == 0   ? "less than an hour"
                            : hours < 48 ? counted(hours, "hour")
                                         : counted(hours / 24, "day");
-  return {"Backups", "on a schedule; the latest is " + text + " old", "good"};
+  const char* const old = latest->may_be_older ? " old, not counting outages" : " old";
+  return {"Backups", "on a schedule; the latest is " + text + old, "good"};
 }
 
 FeatureSpec backup_spec() {

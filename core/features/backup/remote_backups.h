@@ -33,6 +33,7 @@ struct ScheduleStatus {
   std::string destination, last_backup, problem;
   uint64_t every_seconds = 0, keep = 0, seconds_until_due = 0, seconds_since_success = 0;
   bool is_encrypted = false, is_overdue = false;
+  bool may_be_older = false;  // than seconds_since_success, which then leaves out the time while this node was off
   ScheduleTime time{};
 };
 

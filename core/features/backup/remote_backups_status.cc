@@ -29,6 +29,7 @@ RemoteBackupStatus RemoteBackups::status() const {
          .seconds_since_success = seconds_since(schedule.success, ages.success, trusted_now()),
          .is_encrypted = !schedule.target.key.empty(),
          .is_overdue = is_overdue(schedule, ages, trusted_now()),
+         .may_be_older = schedule.success.sequence != 0 && !is_dated(schedule.success, trusted_now()),
          .time = schedule.time});
   }
   return status;

@@ -1,4 +1,5 @@
 // What the console opens on, its menu, and the pages that a lone box needs first, against real nodes.
+import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { must, open, same, test } from "./browser.mjs";
@@ -270,4 +271,21 @@ test("Long names and large numbers fit a phone in a table's series, its chart an
     await press(page, "Add an uplink");
     await page.getByLabel(table).waitFor();
     same(await page.locator("dialog, dialog .marks").evaluateAll((boxes) => boxes.filter((box) => box.scrollWidth > box.clientWidth).length), 0);
+  }));
+
+test("Backups calls a backup from one of two boxes incomplete, and says why", () =>
+  withNodes(async ({ folder, start }) => {
+    const { url, peerPort } = await start(),
+      states = async () => (await call(url, "/api/v1/ring")).nodes.map(({ state }) => state).sort().join();
+    await write(url, solar(Date.now()));
+    const token = String(execFileSync(process.env.RINGLET_BINARY, ["invite", "--http-port", new URL(url).port], { stdio: "pipe" })).trim(),
+      second = await start("127.0.0.2", ["--join", `127.0.0.1:${peerPort}`, "--token", token]);
+    await until("the second box has joined", async () => (await states()) === "up,up");
+    await second.kill();
+    await until("its loss is noticed", async () => (await states()) === "down,up");
+    await call(url, "/api/v1/remote-backups", { destination: join(folder, "usb") });
+    const page = await open(url + "/#/backups");
+    await heading(page, "The latest backup is incomplete.");
+    await page.getByText(/is incomplete \(.*comes from one copy/).waitFor();
+    await inspectSizes(page, "backups-incomplete");
   }));

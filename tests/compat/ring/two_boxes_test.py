@@ -61,6 +61,9 @@ def either_survivor() -> None:
             assert write(survivor, turn, "quorum") >= 500
             taken = done(survivor.ask("backup", "now", "--name", f"alone{turn}", "--to", usb))
             assert "one copy" in taken.out + taken.err, taken
+            if survivor is one:  # only the voter can record its last job
+                status = done(one.ask("backup", "status")).out
+                assert "done, but INCOMPLETE" in status and "one copy" in status, status
             refused(survivor.ask("backup", "now", "--name", "whole", "--to", usb), "already exists")
             ring.heal()
             done(survivor.ask("repair"))

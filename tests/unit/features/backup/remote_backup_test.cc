@@ -218,6 +218,21 @@ TEST_SUITE("remote_backup") {
     CHECK_EQ(due(0, 6 * kHour, true), (6 * 24 + 18) * kHour);
   }
 
+  TEST_CASE(
+      "a schedule that is added shortly before its time of day runs at that time, once, without a trusted clock") {
+    constexpr int64_t kNight = 1'767'229'200;  // 02:00 in Berlin
+    const BackupSchedule s{.every_seconds = 86400, .attempt = {1}, .success = {1}, .time = {"02:00", "Europe/Berlin"}};
+    const auto due = [&](uint64_t running, int64_t clock) {
+      return seconds_until_due(s, {{1, 1000 * running}}, Timestamp{0}, Timestamp{(kNight + clock) * 1'000'000});
+    };
+    for (const int64_t ahead : {60, 180, 3000}) {
+      CHECK_EQ(due(0, -ahead), ahead);
+      CHECK_EQ(due(static_cast<uint64_t>(ahead) + 1, 1), 0);
+    }
+    for (int64_t after = 0; after < 86400; after += 1 + (after / 8))  // the clock loses 1%, and is rounded down
+      CHECK_GT(due(static_cast<uint64_t>(after + (after / 100)) + 1, after), 0);
+  }
+
   TEST_CASE("a restore adds missing roles and uplinks, and changes neither existing roles nor other entries") {
     CatalogState state;
     state.format = kCatalogEntriesFormat;
