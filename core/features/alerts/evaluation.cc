@@ -322,11 +322,13 @@ void Evaluation::report_failure() {
       is_newly_blind_ && outcome_ && alert.is(State::firing) && !alert.last->text.ends_with(status_.error);
   if ((is_fine == was_fine && !is_news) || (!outcome_ && failures_ < 2 && outcome_.error().code != Errc::invalid))
     return;
+  const bool is_partial = !outcome_ && outcome_.error().code == Errc::unavailable;
+  const char* const failure = is_partial ? "the rule cannot be fully evaluated: " : "the rule cannot be evaluated: ";
   ledger_.record(rule,
                  {.series = std::string(kFailureSeries),
                   .state = is_fine ? State::resolved : State::firing,
                   .time_ms = now_.ms,
-                  .text = is_fine ? "the rule is evaluated again" : "the rule cannot be evaluated: " + status_.error},
+                  .text = is_fine ? "the rule is evaluated again" : failure + status_.error},
                  now_.ms, now_.ms, now_.ms);
 }
 

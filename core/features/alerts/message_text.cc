@@ -66,6 +66,7 @@ std::string summary_of(const Message& message, Format format) {
 }
 
 // The newest change of each alert. Rules take turns, and each has its firing alerts first.
+// An alert about readings or health comes before one that only says that a rule cannot be evaluated.
 std::vector<ChangeRef> by_importance(const Message& message) {
   std::vector<ChangeRef> newest(message.changes.rbegin(), message.changes.rend());
   newest.insert(newest.end(), message.firing.begin(), message.firing.end());
@@ -74,8 +75,10 @@ std::vector<ChangeRef> by_importance(const Message& message) {
   std::map<std::string, uint64_t> turns;
   std::multimap<uint64_t, ChangeRef> ordered;
   for (const bool is_firing : {true, false})
-    for (const ChangeRef& change : newest)
-      if ((change->state == State::firing) == is_firing) ordered.emplace(turns[change->rule]++, change);
+    for (const bool is_failure : {false, true})
+      for (const ChangeRef& change : newest)
+        if ((change->state == State::firing) == is_firing && (change->series == kFailureSeries) == is_failure)
+          ordered.emplace(turns[change->rule]++, change);
   newest.clear();
   for (const auto& [turn, change] : ordered) newest.push_back(change);
   return newest;

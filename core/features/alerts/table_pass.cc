@@ -134,7 +134,9 @@ class Reader {
     while (plan_batch()) CO_TRY_STATUS(co_await run_scan());
     if (fallback_.level != Consistency::one || pass_.node.is_alone() || options_.replication_factor == 1)
       co_return Status{};
-    co_return fail(Errc::unavailable, "too few replicas respond, so rows may be missing and silence is not detected");
+    co_return fail(
+        Errc::unavailable,
+        "too few replicas respond. Limits are still checked, but rows may be missing and silence is not detected");
   }
 
  private:

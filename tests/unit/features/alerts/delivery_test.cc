@@ -7,6 +7,7 @@
 #include "core/features/alerts/confirmation.h"
 #include "core/features/alerts/courier.h"
 #include "core/features/alerts/peers.h"
+#include "core/features/alerts/status.h"
 #include "net/client/smtp_client.h"
 #include "net/client/smtp_protocol.h"
 
@@ -183,6 +184,18 @@ TEST_SUITE("delivery") {
     for (int i = 0; i < 160; ++i, b.now.running = b.now.running + seconds(80)) b.run(1);
     CHECK_EQ(b.courier.status().delivered, 201);
     CHECK_EQ(b.accepted.size(), 201);
+  }
+
+  TEST_CASE("a mail's subject names an alarm rather than a rule that cannot be evaluated") {
+    DeliveryBench b(Format::email);
+    b.change(0, "freezer");
+    b.ledger.record(
+        b.rules[1],
+        {.series = std::string(kFailureSeries), .state = State::firing, .time_ms = b.now.ms, .text = "no quorum"},
+        b.now.ms, b.now.ms, b.now.ms);
+    b.run(60);
+    CHECK(b.got("v is 99 (and 1 more)"));
+    CHECK(b.got("no quorum"));
   }
 
   TEST_CASE("Retry-After is honoured, on the receiver's clock and for at most an hour") {
