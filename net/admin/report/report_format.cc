@@ -12,8 +12,19 @@
 namespace ringlet::http {
 namespace {
 
-constexpr int kSpreadsheetDigits = 15;
+constexpr int kSpreadsheetDigits = 15, kDifferenceGuardPlaces = 5;
 constexpr double kReportWholeFrom = 1e15;
+
+// 13,788.275 less 13,000.1 is 788.1749999999993, which must be rounded like 788.175.
+double without_difference_error(double value, uint64_t places) {
+  if (std::abs(value) >= kReportWholeFrom) return value;
+  char buffer[kValueTextBytesMax];
+  const int kept = static_cast<int>(places) + kDifferenceGuardPlaces;
+  const auto [end, error] = std::to_chars(buffer, std::end(buffer), value, std::chars_format::fixed, kept);
+  MUST(error == std::errc());
+  std::from_chars(buffer, end, value);
+  return value;
+}
 
 // REQUIRES: `value` is finite.
 std::string rounded_report_value(double value, size_t places) {
@@ -66,6 +77,7 @@ void ReportFormat::append_value(std::string& out, double value) const {
   if (!std::isfinite(value)) return;
   const size_t begin = out.size();
   char text[kValueTextBytesMax];
+  if (places && has_differences) value = without_difference_error(value, *places);
   if (places)
     out += rounded_report_value(value, static_cast<size_t>(*places));
   else

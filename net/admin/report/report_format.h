@@ -28,6 +28,7 @@ struct ReportFormat {
   char delimiter = ',';
   bool has_decimal_comma = false;
   std::optional<uint64_t> places;  // decimal places at most; nullopt: all
+  bool has_differences = false;    // of readings that may be much larger, so fewer than 15 digits are right
 };
 
 }  // namespace ringlet::http

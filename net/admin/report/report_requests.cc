@@ -205,6 +205,7 @@ class ReportRun {
     const PeriodText wanted{text("month"), text("from"), text("to"), text("every"), text("time_zone")};
     CO_TRY(ReportPeriod period, ReportPeriod::parse(wanted, context_.clock.wall().raw / 1000));
     CO_TRY(format_, ReportFormat::parse(text("delimiter"), is_set(body_, "decimal_comma"), count_of(body_, "round")));
+    format_.has_differences = text("aggregate") == "increase";
     CO_TRY(const std::vector<std::string> columns, report_columns(body_));
     CO_TRY_STATUS(find_table());
     CO_TRY(ReportPlan plan, ReportPlan::make(table_, columns, text("aggregate"), report_selection(body_)));

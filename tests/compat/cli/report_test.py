@@ -99,6 +99,16 @@ def report_fields_and_notation() -> None:
     refused(ringlet("report", "cli_report.m", "--month", "last", "--column", "v,x", *ADMIN), "'x'", "v, w")
 
 
+def report_rounds_increase() -> None:
+    """An increase is rounded as the difference of the decimal readings is, however large they are."""
+    fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (k int, time timestamp, v double, PRIMARY KEY (k, time))",
+                   *inserts("m (k, time, v)", "1, 0, 13000.1", "1, 86400000, 13788.275", "2, 0, 9000000.1", "2, 86400000, 9000000.225",
+                            "3, 0, 13000.1", "3, 86400000, 13788.274999"))
+    flags = ("--month", "1970-01", "--every", "1mo", "--aggregate", "increase", "--round", "2")
+    outcome = done(ringlet("report", "cli_report.m", *flags, *ADMIN))
+    assert outcome.out == "time (UTC),k=1,k=2,k=3\n1970-01-01 00:00:00,788.18,0.13,788.17\n", outcome
+
+
 def report_look_back() -> None:
     """A report warns if another meter's rows hide the reading before its period."""
     fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (k int, at timestamp, meter text, v int, PRIMARY KEY (k, at, meter))",
@@ -166,6 +176,6 @@ def report_beyond_retention() -> None:
         assert total() == 1 + late
 
 
-for each in (report_aggregates, report_layouts, report_names, report_fields_and_notation, report_look_back,
+for each in (report_aggregates, report_layouts, report_names, report_fields_and_notation, report_rounds_increase, report_look_back,
              report_fails_halfway, report_beyond_retention):
     test(each)
