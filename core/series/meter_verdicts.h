@@ -55,6 +55,6 @@ struct DoubtfulStep {
 
 // `call` is like "increase(kwh)", and `series` may be empty.
 std::string doubt_warning(const std::string& call, const std::string& series, const DoubtfulStep& step,
-                          bool has_later_ones);
+                          bool has_later_ones, const MeterFacts& facts);
 
 }  // namespace ringlet::series

@@ -39,9 +39,10 @@ const char* doubt_reason(Doubt doubt) {
 }  // namespace
 
 std::string doubt_warning(const std::string& call, const std::string& series, const DoubtfulStep& step,
-                          bool has_later_ones) {
+                          bool has_later_ones, const MeterFacts& facts) {
+  const bool is_described = facts.kind != MeterKind::inferred && facts.max_rate > 0;
   const bool option_helps =
-      step.doubt != Doubt::too_fast && step.doubt != Doubt::shifted && step.doubt != Doubt::seldom;
+      !is_described && step.doubt != Doubt::too_fast && step.doubt != Doubt::shifted && step.doubt != Doubt::seldom;
   return call + (series.empty() ? "" : " of " + series) + " may be wrong at " + timestamp_text(step.time) +
          (has_later_ones ? " and later" : "") + ": the reading went from " + reading_text(step.from) + " to " +
          reading_text(step.to) + ". " + doubt_reason(step.doubt) + ". Check the readings" +

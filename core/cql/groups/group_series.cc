@@ -284,7 +284,8 @@ std::vector<std::string> GroupTable::doubt_warnings() const {
   for (const Doubted& one : doubted_) {
     const series::Field* const field = field_of(one.call);
     const std::string call = "increase(" + (field != nullptr ? field->name : "") + ")";
-    warnings.push_back(printable(series::doubt_warning(call, one.label, one.first, one.has_others)));
+    const series::MeterFacts& facts = std::ranges::find(rules_, one.call, &TrackRules::call)->meter;
+    warnings.push_back(printable(series::doubt_warning(call, one.label, one.first, one.has_others, facts)));
   }
   if (has_more_doubts_) warnings.emplace_back("increase() may be wrong for more series: select fewer to see which");
   return warnings;

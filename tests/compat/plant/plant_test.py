@@ -295,6 +295,19 @@ def option_settles_a_meter():
 
 
 @test
+def replaced_meter_keeps_its_warning():
+    """The warning about a replaced meter recommends the option only until the table has it"""
+    with Folder() as folder, Box(folder / "a") as box:
+        now = int(time.time())
+        box.write(*(f"m,id=a kwh={value} {now - (7 - hour) * HOUR}" for hour, value in enumerate((5000, 5001, 5002, 0, 1, 2))))
+        total = "SELECT increase(kwh) FROM p.m"
+        assert "describe the meter" in done(box.cql(total)).err
+        box.rows("ALTER TABLE p.m WITH series = {'meter': 'lifetime', 'max_rate': '50/h'}")
+        warning = done(box.cql(total)).err
+        assert "went from 5002 to 0" in warning and "describe the meter" not in warning, warning
+
+
+@test
 def rollup_follows_its_meter():
     """The last values in a roll-up are the kind of meter that the source's option names, also after it has changed"""
     with Folder() as folder, Box(folder / "a") as box:
