@@ -37,6 +37,7 @@ import { bytes, many, sentence, span, when } from "./words.js";
  * @property {number} percent
  * @property {string} [problem]
  * @property {boolean} [complete]
+ * @property {string[]} [missing]
  * @property {string[]} [notes]
  * @property {number} [ended_ms]
  */
@@ -257,9 +258,13 @@ function targetRow(schedule, running) {
  * @param {Job} job
  * @param {boolean} isRunning
  */
-function jobLine({ kind, name, destination, percent, problem, complete, notes = [], ended_ms }, isRunning) {
+function jobLine(
+  { kind, name, destination, percent, problem, complete, missing = [], notes = [], ended_ms },
+  isRunning,
+) {
   const end = ended_ms ? ` (${when(ended_ms)})` : "",
-    result = complete ? `is complete${end}.` : [`is incomplete${end}.`, ...notes.map(sentence)].join(" "),
+    gaps = [`It lacks ${missing.join("; ")}`, ...notes].map(sentence).join(" "),
+    result = complete ? `is complete${end}.` : `is incomplete${end}. ${gaps}`,
     state = isRunning ? `is at ${Math.floor(percent)} %.` : problem ? `failed${end}: ${problem}` : result;
   const job =
     { restore: `restore of ${name} from`, backup: `backup ${name} to`, verify: `verification of ${name} at` }[kind] ??

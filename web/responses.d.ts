@@ -338,6 +338,7 @@ export interface BackupOutcome {
   notes: string[];
   problem: string;
   complete: boolean;
+  missing: string[];
   ended_ms?: number;
 }
 

@@ -29,8 +29,9 @@ void print_jobs(const Json& json) {
   }
   for (const Json& job : json.at("ended")) {
     const std::string problem = text_at(job, "problem");
+    const char* const finished = job.value("complete", true) ? "finished" : "finished, but is INCOMPLETE";
     std::printf("earlier, %s %s%s\n", text_at(job, "description").c_str(),
-                problem.empty() ? "finished" : "failed: ", problem.c_str());
+                problem.empty() ? finished : "failed: ", problem.c_str());
   }
 }
 

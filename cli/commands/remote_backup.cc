@@ -121,7 +121,11 @@ void print_remote_status(const Json& status) {
     const bool lacks_rows = problem.empty() && !last.value("complete", true);
     const std::string state = problem.empty() ? "done" : "FAILED: " + problem;
     std::printf("last job: %s: %s%s\n", job_words(last).c_str(), state.c_str(), lacks_rows ? ", but INCOMPLETE" : "");
-    if (lacks_rows) print_remote_notes(last);
+    if (lacks_rows) {
+      for (const Json& part : last.at("missing"))
+        std::printf("MISSING: %s\n", printable(part.get<std::string>()).c_str());
+      print_remote_notes(last);
+    }
   }
   print_remote_notes(status);
 }

@@ -4,6 +4,7 @@
 #include "core/base/json.h"
 #include "core/catalog/catalog.h"
 #include "core/features/backup/backup_job.h"
+#include "core/features/backup/remote_backups.h"
 #include "core/features/jobs/ring_jobs.h"
 #include "core/replication/rules/node_info.h"
 #include "net/admin/answers.h"
@@ -34,10 +35,13 @@ Json job_json(const RingJob& job) {
 Task<Response> list_jobs(Node& node) {
   Json jobs = Json::array(), ended = Json::array();
   for (const RingJob& job : co_await node.service<RingJobs>().list()) jobs.push_back(job_json(job));
-  for (const std::string_view entry : {kBackupOutcomeEntry, kRestoreOutcomeEntry})
-    if (const auto outcome = outcome_in(*node.catalog().entries(), entry))
-      ended.push_back(
-          {{"id", short_job_id(outcome->job)}, {"description", describe(*outcome)}, {"problem", outcome->error}});
+  for (const auto& outcome :
+       {node.service<RemoteBackups>().status().last, outcome_in(*node.catalog().entries(), kRestoreOutcomeEntry)})
+    if (outcome)
+      ended.push_back({{"id", short_job_id(outcome->job)},
+                       {"description", describe(*outcome)},
+                       {"problem", outcome->error},
+                       {"complete", outcome->is_complete()}});
   co_return Response{.body = dump(Json{{"jobs", std::move(jobs)}, {"ended", std::move(ended)}})};
 }
 
@@ -84,7 +88,7 @@ void add_job_requests(Routes& routes, Node& node, Relay& relay) {
               "`jobs`, each with `id`, `kind` (`restore`, `backup`, `verify`, `delete`, `load`, `finalize`, "
               "`restart` or `topology`), `description`, `percent`, `cancellable` and `nodes`. A node has "
               "`address`, `step`, `percent` of that step, and `problem`. `ended` has the last job at a destination "
-              "and the last restore of a snapshot, each with `id`, `description` and `problem`."),
+              "and the last restore of a snapshot, each with `id`, `description`, `problem` and `complete`."),
       [&node](const Request&) { return list_jobs(node); });
   const RouteSpec cancel = RouteSpec("POST", kCancelJobPath, Need::administrator, "Cancels a job.")
                                .field("id", field::string.required(), "The job.")

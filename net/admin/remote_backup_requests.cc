@@ -65,6 +65,7 @@ void serialize(Archive& archive, BackupOutcome& outcome) {
           shown("destination", outcome.destination), shown("files", outcome.counts.files),
           shown("bytes", outcome.counts.bytes), shown("transferred_bytes", outcome.counts.moved_bytes),
           shown("notes", outcome.notes), shown("problem", outcome.error), shown("complete", outcome.is_complete()),
+          shown("missing", outcome.missing),
           shown("ended_ms", outcome.ended.raw / 1000).only_if(outcome.ended.raw != 0));
 }
 
@@ -164,7 +165,6 @@ void add_restored(const BackupOutcome& outcome, Node& node, Json& json) {
                       {"files", t.files},
                       {"bytes", t.bytes},
                       {"hidden_rows", t.hidden_rows}});
-  json["missing"] = outcome.missing;
   if (!outcome.kept.empty()) json["kept"] = {{"snapshot", outcome.kept}, {"hours", node.auto_snapshots().hours()}};
 }
 
@@ -318,7 +318,8 @@ void add_remote_backup_requests(Routes& routes, Node& node) {
           .responds(schedules.listing)
           .returns(
               "`running` (null, or `kind`, `name`, `destination`, `step`, `nodes` and this node's `percent`), `last` "
-              "(the previous job, with its `problem`, `notes`, `complete` and `ended_ms`) and `schedules`, each with "
+              "(the previous job, with its `problem`, `notes`, `complete`, `missing` and `ended_ms`) and `schedules`, "
+              "each with "
               "`destination`, "
               "`every_seconds`, "
               "`keep`, "

@@ -47,19 +47,6 @@ Status check_format(const BackupTarget& target, FormatVersion active) {
   return require_format(active, kBucketHostFormat, "{bucket} in --s3-endpoint");
 }
 
-// The outcome becomes a catalog entry, so its size is limited.
-void shorten(BackupOutcome& outcome) {
-  outcome.error = outcome.error.substr(0, kErrorBytesMax);
-  for (auto* lines : {&outcome.notes, &outcome.missing}) {
-    if (const size_t count = lines->size(); count > kNotesMax) {
-      lines->resize(kNotesMax);
-      lines->push_back("and " + grouped(count - kNotesMax) + " more");
-    }
-    for (std::string& line : *lines) line = line.substr(0, kErrorBytesMax);
-  }
-  if (outcome.tables.size() > kTablesReportedMax) outcome.tables.resize(kTablesReportedMax);
-}
-
 // What --incomplete accepts waits in the job's outcome until the commit.
 Task<Status> check_restore(BackupJob& job, const BackupHead& head, const Schema& schema, BackupRepository& repository) {
   if (job.takes_over && (!head.whole || !job.request.keyspace.empty() || !job.with_roles))
@@ -93,6 +80,18 @@ const char* why_absent(Node& node, const NodeId& peer) {
 }
 
 }  // namespace
+
+void shorten(BackupOutcome& outcome) {
+  outcome.error = outcome.error.substr(0, kErrorBytesMax);
+  for (auto* lines : {&outcome.notes, &outcome.missing}) {
+    if (const size_t count = lines->size(); count > kNotesMax) {
+      lines->resize(kNotesMax);
+      lines->push_back("and " + grouped(count - kNotesMax) + " more");
+    }
+    for (std::string& line : *lines) line = line.substr(0, kErrorBytesMax);
+  }
+  if (outcome.tables.size() > kTablesReportedMax) outcome.tables.resize(kTablesReportedMax);
+}
 
 BackupOutcome outcome_of(const BackupJob& job) {
   BackupOutcome outcome{
@@ -481,6 +480,7 @@ Task<void> RemoteBackups::supervise() {
   co_await age_schedules();
   co_await start_due_backup_alone();
   if (job_alone_) co_return;
+  co_await record_alone_outcome();
   const auto job = job_in(*node_.catalog().entries());
   const NodeId self = node_.info().host_id;
   if (!job || job->id != working_on_ || (!job->is_waiting_for(self) && job->coordinator != self)) is_abandoned_ = true;

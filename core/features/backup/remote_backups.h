@@ -140,6 +140,8 @@ class RemoteBackups final : public NodeService, public JobSource {
   Task<Result<BackupOutcome>> run_alone(BackupJob job);
   Task<void> start_due_backup_alone();
   Task<void> work_alone();
+  bool is_unrecorded_the_last(const CatalogEntries& entries) const;
+  Task<void> record_alone_outcome();
 
   // remote_backups_settings.cc
   Task<Status> restore_settings(const BackupJob& job, const BackupManifest& manifest, bool is_foreign,
@@ -168,6 +170,8 @@ class RemoteBackups final : public NodeService, public JobSource {
 
   std::optional<BackupJob> job_alone_;
   std::map<Uuid, std::optional<BackupOutcome>> awaited_alone_;  // by the requests that wait for them
+  std::optional<BackupOutcome> unrecorded_;  // of the last backup without a majority, until the catalog has it
+  Uuid unrecorded_follows_;                  // the job whose outcome the catalog had then
   std::optional<Instant> alone_since_;
   std::map<std::string, Instant> due_alone_at_;  // by schedule
 
@@ -178,5 +182,7 @@ class RemoteBackups final : public NodeService, public JobSource {
 
 // What the workers have reported so far, with their failures as the error.
 BackupOutcome outcome_of(const BackupJob& job);
+// The outcome becomes a catalog entry, so its size is limited.
+void shorten(BackupOutcome& outcome);
 
 }  // namespace ringlet

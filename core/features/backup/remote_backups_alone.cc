@@ -1,5 +1,6 @@
 // Backups by one of two data nodes that has no majority without the other. The catalog cannot store the job, so a restart ends it.
 #include <algorithm>
+#include <tuple>
 
 #include "core/features/backup/remote_backups.h"
 #include "core/node/node.h"
@@ -80,9 +81,29 @@ Task<void> RemoteBackups::work_alone() {
     outcome.error += (outcome.error.empty() ? "" : "; ") + committed.error().detail;
   node_.env().log.warning("backup", describe(outcome) + ", taken without a majority" +
                                         (outcome.error.empty() ? ", has finished" : ": " + outcome.error));
+  if (node_.catalog().format() >= kOutcomeTimeFormat) outcome.ended = node_.env().clock.wall();
+  shorten(unrecorded_.emplace(outcome));
+  unrecorded_follows_ = outcome_in(*node_.catalog().entries()).value_or(BackupOutcome{}).job;
   if (const auto awaited = awaited_alone_.find(job.id); awaited != awaited_alone_.end())
     awaited->second = std::move(outcome);
   job_alone_.reset();
+}
+
+bool RemoteBackups::is_unrecorded_the_last(const CatalogEntries& entries) const {
+  return unrecorded_ && outcome_in(entries).value_or(BackupOutcome{}).job == unrecorded_follows_;
+}
+
+// Once there is a majority again, both nodes report the backup as the last job, unless a later one has ended.
+Task<void> RemoteBackups::record_alone_outcome() {
+  if (!is_unrecorded_the_last(*node_.catalog().entries())) unrecorded_.reset();
+  if (!unrecorded_ || must_back_up_alone()) co_return;
+  const Plan plan = [this](const Schema&, const CatalogEntries& entries) -> Result<std::vector<CatalogChange>> {
+    std::vector<CatalogChange> changes;
+    if (unrecorded_ && is_unrecorded_the_last(entries))
+      changes.emplace_back(SetEntry{std::string(kBackupOutcomeEntry), encode_backup_outcome(*unrecorded_)});
+    return changes;
+  };
+  std::ignore = co_await propose(plan);  // repeated in a second
 }
 
 }  // namespace ringlet

@@ -11,7 +11,8 @@ uint64_t RemoteBackups::due_in(const BackupSchedule& schedule, const ScheduleAge
 
 RemoteBackupStatus RemoteBackups::status() const {
   const CatalogEntriesRef entries = node_.catalog().entries();
-  RemoteBackupStatus status{.running = job_in(*entries), .last = outcome_in(*entries)};
+  RemoteBackupStatus status{.running = job_in(*entries),
+                            .last = is_unrecorded_the_last(*entries) ? unrecorded_ : outcome_in(*entries)};
   if (status.running) status.running->target = {.store = {.url = status.running->target.store.url}};
   if (status.running && status.running->id == working_on_) {
     status.bytes = progress_.bytes;

@@ -266,7 +266,7 @@ Task<Result<bool>> RemoteBackups::commit_backup(const BackupJob& job, BackupOutc
                      counted(head.corrupt_files, "corrupt file") +
                      ", so rows may be missing. `ringlet status` on each node says what to do";
   if (is_of_one_copy) {
-    outcome.missing.emplace_back("the writes that only the other node has");
+    outcome.missing.emplace_back("any writes that only the other node has");
     const std::string text = "the backup " + head.name + " was written, but it comes from one copy (" +
                              std::exchange(outcome.error, {}) +
                              "). It may lack writes that only that node has, so it counts as incomplete and displaces "

@@ -61,17 +61,20 @@ def either_survivor() -> None:
             assert write(survivor, turn, "quorum") >= 500
             taken = done(survivor.ask("backup", "now", "--name", f"alone{turn}", "--to", usb))
             assert "one copy" in taken.out + taken.err, taken
-            if survivor is one:  # only the voter can record its last job
-                status = done(one.ask("backup", "status")).out
-                assert "done, but INCOMPLETE" in status and "one copy" in status, status
+            last_job = f"backup alone{turn} at {usb}: done, but INCOMPLETE"
+            status = done(survivor.ask("backup", "status")).out
+            assert last_job in status and "one copy" in status, status
+            assert f"alone{turn} at {usb} finished, but is INCOMPLETE" in done(survivor.ask("job", "list")).out
             refused(survivor.ask("backup", "now", "--name", "whole", "--to", usb), "already exists")
             ring.heal()
+            until("the other box knows the last job", lambda: last_job in lost.ask("backup", "status").out)  # noqa: B023
             done(survivor.ask("repair"))
 
         with Ring(1, first=3) as other:
             (spare,) = other.members
             refused(spare.ask("restore", "alone2", "--from", usb), "--incomplete")
             done(spare.ask("restore", "alone2", "--from", usb, "--incomplete"))
+            assert "INCOMPLETE\nMISSING: the files of 1 node" in done(spare.ask("backup", "status")).out
             assert count(spare, "plant.meter") == 3 * SERIES and factor(spare, "plant") == "1"
             other.join(other.member(), spare)
             until("the restored keyspace follows", lambda: factor(spare, "plant") == "2")
