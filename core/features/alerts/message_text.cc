@@ -65,8 +65,15 @@ std::string summary_of(const Message& message, Format format) {
   return text + ").\n";
 }
 
-// The newest change of each alert. Rules take turns, and each has its firing alerts first.
-// An alert about readings or health comes before one that only says that a rule cannot be evaluated.
+// Lower comes first. A lesser finding, or a rule that cannot be evaluated, must not hide an alarm.
+int urgency_rank(const Change& change) {
+  Tags tags = tags_of(change.series);
+  const bool is_lesser_finding = tags.contains("finding") && (tags["severity"] == "warn" || tags["severity"] == "note");
+  const int kind = change.series == kFailureSeries ? 2 : is_lesser_finding ? 1 : 0;
+  return change.state == State::firing ? kind : 3 + kind;
+}
+
+// The newest change of each alert. Rules take turns, and each has its most urgent alerts first.
 std::vector<ChangeRef> by_importance(const Message& message) {
   std::vector<ChangeRef> newest(message.changes.rbegin(), message.changes.rend());
   newest.insert(newest.end(), message.firing.begin(), message.firing.end());
@@ -74,11 +81,9 @@ std::vector<ChangeRef> by_importance(const Message& message) {
   std::erase_if(newest, [&seen](const ChangeRef& change) { return !seen.insert(alert_hash(*change)).second; });
   std::map<std::string, uint64_t> turns;
   std::multimap<uint64_t, ChangeRef> ordered;
-  for (const bool is_firing : {true, false})
-    for (const bool is_failure : {false, true})
-      for (const ChangeRef& change : newest)
-        if ((change->state == State::firing) == is_firing && (change->series == kFailureSeries) == is_failure)
-          ordered.emplace(turns[change->rule]++, change);
+  std::multimap<int, ChangeRef> ranked;
+  for (const ChangeRef& change : newest) ranked.emplace(urgency_rank(*change), change);
+  for (const auto& [rank, change] : ranked) ordered.emplace(turns[change->rule]++, change);
   newest.clear();
   for (const auto& [turn, change] : ordered) newest.push_back(change);
   return newest;

@@ -198,6 +198,19 @@ TEST_SUITE("delivery") {
     CHECK(b.got("no quorum"));
   }
 
+  TEST_CASE("a mail's subject names the worst finding") {
+    DeliveryBench b(Format::email);
+    for (const auto& [finding, severity] : {std::pair{"majority_lost", "bad"}, {"nodes_silent", "warn"}})
+      b.ledger.record(b.rules[0],
+                      {.series = series_name({{"finding", finding}, {"severity", severity}}),
+                       .state = State::firing,
+                       .time_ms = b.now.ms,
+                       .text = std::string("it is ") + severity},
+                      b.now.ms, b.now.ms, b.now.ms);
+    b.run(60);
+    CHECK(b.got("it is bad (and 1 more)"));
+  }
+
   TEST_CASE("Retry-After is honoured, on the receiver's clock and for at most an hour") {
     for (const Format format : {Format::json, Format::heartbeat}) {
       DeliveryBench b(format);
