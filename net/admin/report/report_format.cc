@@ -2,8 +2,10 @@
 #include "net/admin/report/report_format.h"
 
 #include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cmath>
+#include <limits>
 
 #include "core/base/formula_text.h"
 #include "core/base/must.h"
@@ -12,18 +14,20 @@
 namespace ringlet::http {
 namespace {
 
-constexpr int kSpreadsheetDigits = 15, kDifferenceGuardPlaces = 5;
+constexpr int kSpreadsheetDigits = 15;
 constexpr double kReportWholeFrom = 1e15;
 
-// 13,788.275 less 13,000.1 is 788.1749999999993, which must be rounded like 788.175.
-double without_difference_error(double value, uint64_t places) {
-  if (std::abs(value) >= kReportWholeFrom) return value;
-  char buffer[kValueTextBytesMax];
-  const int kept = static_cast<int>(places) + kDifferenceGuardPlaces;
-  const auto [end, error] = std::to_chars(buffer, std::end(buffer), value, std::chars_format::fixed, kept);
-  MUST(error == std::errc());
-  std::from_chars(buffer, end, value);
-  return value;
+// 13,788.275 less 13,000.1 is 788.1749999999993, which must be rounded like 788.175. So this adds the most that the difference may lack.
+// A difference of doubles is a multiple of their last bit, so its own lowest set bit shows how coarse they may have been. The tolerance
+// stays three to five places below the last one that is printed, because an exact value may have few bits and a sum has several errors.
+double with_difference_error(double value, uint64_t places) {
+  if (value == 0 || std::abs(value) >= kReportWholeFrom) return value;
+  constexpr int kBits = std::numeric_limits<double>::digits;
+  int exponent = 0;
+  const auto bits = static_cast<uint64_t>(std::ldexp(std::frexp(std::abs(value), &exponent), kBits));
+  const double lowest_bit = std::ldexp(1.0, exponent - kBits + std::countr_zero(bits));
+  const double last_place = std::pow(10.0, -static_cast<double>(places));
+  return value + std::copysign(std::clamp(2 * lowest_bit, last_place * 1e-5, last_place * 1e-3), value);
 }
 
 // REQUIRES: `value` is finite.
@@ -77,7 +81,7 @@ void ReportFormat::append_value(std::string& out, double value) const {
   if (!std::isfinite(value)) return;
   const size_t begin = out.size();
   char text[kValueTextBytesMax];
-  if (places && has_differences) value = without_difference_error(value, *places);
+  if (places && has_differences) value = with_difference_error(value, *places);
   if (places)
     out += rounded_report_value(value, static_cast<size_t>(*places));
   else

@@ -103,10 +103,10 @@ def report_rounds_increase() -> None:
     """An increase is rounded as the difference of the decimal readings is, however large they are."""
     fresh_keyspace("cli_report", "CREATE TABLE cli_report.m (k int, time timestamp, v double, PRIMARY KEY (k, time))",
                    *inserts("m (k, time, v)", "1, 0, 13000.1", "1, 86400000, 13788.275", "2, 0, 9000000.1", "2, 86400000, 9000000.225",
-                            "3, 0, 13000.1", "3, 86400000, 13788.274999"))
+                            "3, 0, 13000.1", "3, 86400000, 13788.274999", "4, 0, 2830017200.123", "4, 86400000, 2830019208.088"))
     flags = ("--month", "1970-01", "--every", "1mo", "--aggregate", "increase", "--round", "2")
     outcome = done(ringlet("report", "cli_report.m", *flags, *ADMIN))
-    assert outcome.out == "time (UTC),k=1,k=2,k=3\n1970-01-01 00:00:00,788.18,0.13,788.17\n", outcome
+    assert outcome.out == "time (UTC),k=1,k=2,k=3,k=4\n1970-01-01 00:00:00,788.18,0.13,788.17,2007.97\n", outcome
 
 
 def report_look_back() -> None:
