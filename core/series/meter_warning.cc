@@ -15,8 +15,8 @@ std::string reading_text(double value) {
           std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, kDigits).ptr};
 }
 
-const char* doubt_reason(Doubt doubt) {
-  switch (doubt) {
+const char* doubt_reason(const DoubtfulStep& step) {
+  switch (step.doubt) {
     case Doubt::seldom:
       return "This was counted as a restart, and the meter is read too seldom to show all of its restarts";
     case Doubt::restart:
@@ -24,7 +24,9 @@ const char* doubt_reason(Doubt doubt) {
     case Doubt::left_out:
       return "This looks like a new meter or a false reading and was not counted";
     case Doubt::too_fast:
-      return "This exceeds the meter's max_rate and was not counted";
+      return step.to < step.from ? "This may be a new meter or a false reading and was not counted, because a restart "
+                                   "would exceed the meter's max_rate"
+                                 : "This exceeds the meter's max_rate and was not counted";
     case Doubt::noise:
       return "This was counted but the readings around it do not behave like a meter's";
     case Doubt::excursion:
@@ -36,17 +38,20 @@ const char* doubt_reason(Doubt doubt) {
   }
 }
 
+// What the table's option could still add to settle the doubt.
+const char* option_advice(Doubt doubt, const MeterFacts& facts) {
+  if (doubt == Doubt::too_fast || doubt == Doubt::shifted || doubt == Doubt::seldom) return "";
+  if (facts.kind == MeterKind::inferred) return " or describe the meter in the table option `series`";
+  return facts.max_rate > 0 ? "" : " or give the meter's max_rate in the table option `series`";
+}
+
 }  // namespace
 
 std::string doubt_warning(const std::string& call, const std::string& series, const DoubtfulStep& step,
                           bool has_later_ones, const MeterFacts& facts) {
-  const bool is_described = facts.kind != MeterKind::inferred && facts.max_rate > 0;
-  const bool option_helps =
-      !is_described && step.doubt != Doubt::too_fast && step.doubt != Doubt::shifted && step.doubt != Doubt::seldom;
   return call + (series.empty() ? "" : " of " + series) + " may be wrong at " + timestamp_text(step.time) +
          (has_later_ones ? " and later" : "") + ": the reading went from " + reading_text(step.from) + " to " +
-         reading_text(step.to) + ". " + doubt_reason(step.doubt) + ". Check the readings" +
-         (option_helps ? " or describe the meter in the table option `series`" : "");
+         reading_text(step.to) + ". " + doubt_reason(step) + ". Check the readings" + option_advice(step.doubt, facts);
 }
 
 }  // namespace ringlet::series

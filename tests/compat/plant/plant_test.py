@@ -302,9 +302,11 @@ def replaced_meter_keeps_its_warning():
         box.write(*(f"m,id=a kwh={value} {now - (7 - hour) * HOUR}" for hour, value in enumerate((5000, 5001, 5002, 0, 1, 2))))
         total = "SELECT increase(kwh) FROM p.m"
         assert "describe the meter" in done(box.cql(total)).err
+        box.rows("ALTER TABLE p.m WITH series = {'meter': 'lifetime'}")
+        assert "give the meter's max_rate" in done(box.cql(total)).err
         box.rows("ALTER TABLE p.m WITH series = {'meter': 'lifetime', 'max_rate': '50/h'}")
         warning = done(box.cql(total)).err
-        assert "went from 5002 to 0" in warning and "describe the meter" not in warning, warning
+        assert "went from 5002 to 0" in warning and "table option" not in warning, warning
 
 
 @test
