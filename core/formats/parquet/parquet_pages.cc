@@ -169,7 +169,7 @@ Result<ParquetPages::Header> ParquetPages::read_header() {
           if (one == 1)
             header.entries = unsigned_number();
           else if (one == encoding)
-            header.encoding = static_cast<ParquetEncoding>(in.number());
+            header.encoding = static_cast<ParquetEncoding>(in.code());
           else if (field == 8 && one == 5)
             header.definition_bytes = unsigned_number();
           else if (field == 8 && one == 6)

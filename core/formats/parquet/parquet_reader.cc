@@ -36,7 +36,8 @@ enum Meaning : int64_t {  // of the union LogicalType
 
 struct Element {  // of the schema, which is a tree in preorder
   std::string name;
-  int64_t type = 0, value_bytes = 0, repetition = required, children = 0;
+  uint8_t type = 0;
+  int64_t value_bytes = 0, repetition = required, children = 0;
   int64_t meaning = none, scale = 0, unit = 1;  // unit: 1 milliseconds, 2 micro, 3 nano
   bool is_unsigned = false;
 };
@@ -79,7 +80,7 @@ Element read_element(ThriftReader& in) {
   in.begin();
   while (const int field = in.next_field()) {
     if (field == 1)
-      element.type = in.number();
+      element.type = in.code();
     else if (field == 2)
       element.value_bytes = in.number();
     else if (field == 3)
@@ -113,7 +114,7 @@ ParquetChunk read_chunk(ThriftReader& in) {
     in.begin();
     while (const int one = in.next_field()) {
       if (one == 4)
-        chunk.codec = static_cast<ParquetCodec>(in.number());
+        chunk.codec = static_cast<ParquetCodec>(in.code());
       else if (one == 5)
         chunk.entries = static_cast<uint64_t>(in.number());
       else if (one == 7)
@@ -198,7 +199,7 @@ class ParquetReader::Schema {
       if (!add_leaves(repetitions, definitions, depth + 1)) return false;
     if (element.children != 0) return true;
     const auto type = static_cast<ParquetType>(element.type);
-    if (element.type < 0 || type > ParquetType::fixed_bytes) return false;
+    if (type > ParquetType::fixed_bytes) return false;
     if (type == ParquetType::fixed_bytes && (element.value_bytes <= 0 || element.value_bytes > INT32_MAX)) return false;
     Leaf leaf{.stored = {type, static_cast<uint32_t>(element.value_bytes), static_cast<uint8_t>(repetitions),
                          static_cast<uint8_t>(definitions)},

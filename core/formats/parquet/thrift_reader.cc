@@ -41,6 +41,14 @@ int64_t ThriftReader::number() {
   return static_cast<int64_t>(value >> 1) ^ -static_cast<int64_t>(value & 1);
 }
 
+// A larger number must not be narrowed to a code that exists.
+uint8_t ThriftReader::code() {
+  const int64_t value = number();
+  if (value >= 0 && value <= UINT8_MAX) return static_cast<uint8_t>(value);
+  refuse();
+  return 0;
+}
+
 BytesView ThriftReader::text() {
   if (type_ != 8) refuse();
   const uint64_t size = read_varint(in_);

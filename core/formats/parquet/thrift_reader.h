@@ -20,6 +20,7 @@ class ThriftReader {
   int next_field();  // 0: the struct has ended. Its value is read or skipped before the next one
 
   int64_t number();  // of any width; a flag is 0 or 1
+  uint8_t code();    // a number that names a type, a codec or an encoding
   BytesView text();
   size_t list();                               // so many elements follow: each is read as a value
   void begin() { last_fields_.push_back(0); }  // a struct: its fields follow

@@ -147,6 +147,18 @@ TEST_SUITE("parquet reader") {
     }
   }
 
+  TEST_CASE("a type or a codec is refused if only its lowest byte is a known one") {
+    // The first column's type 0 becomes 256 or 1798, and its codec 7 becomes 263. Each takes one more byte.
+    const std::pair<std::string, std::string> changes[] = {
+        {"150025021801", "15800425021801"}, {"150025021801", "158c1c25021801"}, {"0162150e", "0162158e04"}};
+    for (const auto& [known, unknown] : changes) {
+      std::string hex(kPagesOfVersion2);
+      Bytes file = bytes_of(hex.replace(hex.find(known), known.size(), unknown));
+      ++file[file.size() - 8];  // the length of the metadata
+      CHECK_FALSE(open(file));
+    }
+  }
+
   TEST_CASE("a file cut anywhere is refused, and one with any byte changed read or refused") {
     for (const auto hex : {kByPyarrow, kPagesOfVersion2}) {
       const Bytes whole = bytes_of(hex);
