@@ -2,7 +2,8 @@
 //
 // Always holds
 //   - a name or a number is one cell, whatever the delimiter and the decimal mark, and no name can run as a formula
-//   - numbers are rounded as spreadsheets round them: by their first 15 digits, and halves away from zero
+//   - numbers are rounded as spreadsheets round them: by their first 15 digits, and halves away from zero. A difference that
+//     misses a half only by the error of its readings counts as that half
 #pragma once
 
 #include <cstdint>
