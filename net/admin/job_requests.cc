@@ -32,11 +32,17 @@ Json job_json(const RingJob& job) {
           {"nodes", std::move(nodes)}};
 }
 
+// A node that only exports has no such service, but its catalog has the outcome. A witness's copy is sealed, so it reports none.
+std::optional<BackupOutcome> last_job_at_destination(const Node& node) {
+  const auto* const backups = node.find_service<RemoteBackups>();
+  return backups != nullptr ? backups->status().last : outcome_in(*node.catalog().entries());
+}
+
 Task<Response> list_jobs(Node& node) {
   Json jobs = Json::array(), ended = Json::array();
   for (const RingJob& job : co_await node.service<RingJobs>().list()) jobs.push_back(job_json(job));
   for (const auto& outcome :
-       {node.service<RemoteBackups>().status().last, outcome_in(*node.catalog().entries(), kRestoreOutcomeEntry)})
+       {last_job_at_destination(node), outcome_in(*node.catalog().entries(), kRestoreOutcomeEntry)})
     if (outcome)
       ended.push_back({{"id", short_job_id(outcome->job)},
                        {"description", describe(*outcome)},

@@ -13,9 +13,9 @@ SERIES = 40
 REPORT = ("plant.meter", "--from", "2020-01-01", "--to", "2020-01-03", "--aggregate", "count")
 
 
-def post(member: Member, path: str, body: str) -> tuple[int, bytes]:
+def request(member: Member, path: str, body: str | None = None) -> tuple[int, bytes]:
     try:
-        with urllib.request.urlopen(f"http://{member.address}:8080{path}", body.encode()) as response:
+        with urllib.request.urlopen(f"http://{member.address}:8080{path}", None if body is None else body.encode()) as response:
             return response.status, response.read()
     except urllib.error.HTTPError as error:
         return error.code, error.read()
@@ -23,7 +23,7 @@ def post(member: Member, path: str, body: str) -> tuple[int, bytes]:
 
 def write(member: Member, second: int, level: str = "one") -> int:
     lines = "".join(f"meter,id=m{i} kwh={i} {1577880000 + second}\n" for i in range(SERIES))
-    return post(member, f"/write?db=plant&precision=s&consistency={level}", lines)[0]
+    return request(member, f"/write?db=plant&precision=s&consistency={level}", lines)[0]
 
 
 def replication(member: Member, keyspace: str) -> dict[str, str]:
@@ -53,7 +53,7 @@ def either_survivor() -> None:
             until("the loss is noticed", lambda: states(survivor)[lost.address] == "down")  # noqa: B023
             assert write(survivor, turn) == 204
             chart = urllib.parse.urlencode({"db": "plant", "q": "SELECT count(kwh) FROM meter"})
-            (result,) = json.loads(post(survivor, "/query", chart)[1])["results"]
+            (result,) = json.loads(request(survivor, "/query", chart)[1])["results"]
             assert result["series"][0]["values"][0][1] == SERIES * (turn + 1), result
             report = done(survivor.ask("report", *REPORT))
             assert "one copy" in report.err and "one copy" in report.out and f",{turn + 1}" * SERIES in report.out, report
@@ -100,11 +100,11 @@ def new_field() -> None:
             return sorted((row for row in rows if not row["id"].startswith("m")), key=lambda row: row["id"])
 
         for _ in range(2):
-            status, answer = post(two, "/write?db=plant&precision=s", body)
+            status, answer = request(two, "/write?db=plant&precision=s", body)
             assert status == 503 and b"majority" in answer, answer
             assert readings("kwh") == [{"id": "a", "kwh": 1}, {"id": "d", "kwh": 4}]
         ring.heal()
-        until("the request is stored", lambda: post(two, "/write?db=plant&precision=s", body)[0] == 204)
+        until("the request is stored", lambda: request(two, "/write?db=plant&precision=s", body)[0] == 204)
         assert [tuple(row.values()) for row in readings("kwh, volts")] == [("a", 1, 230), ("b", 2, None), ("c", 3, None), ("d", 4, None)]
         assert count(two, "plant.boiler") == 1
 
@@ -171,3 +171,25 @@ def corrupt_survivor() -> None:
         until("the loss is noticed", lambda: states(one)[two.address] == "down")
         report = done(one.ask("report", *REPORT))
         assert "No intact replica" not in report.out and ",3" * SERIES in report.out, report
+
+
+@test
+def reads_without_services() -> None:
+    """a witness and a box that only exports respond to every GET, and that box lists the last backup"""
+    with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
+        one, two = ring.members
+        witness = ring.member()
+        ring.join(witness, one)
+        assert write(one, 0) == 204
+        done(one.ask("backup", "now", "--name", "whole", "--to", ring.path / "usb"))
+        until("the second box knows the backup", lambda: "backup whole" in done(two.ask("job", "list")).out)
+        two.kill()
+        two.start("--export-only")
+        routes = json.loads(request(one, "/api/v1/reference")[1])["routes"]
+        paths = [route["path"] for route in routes if route["method"] == "GET"]
+        assert "/api/v1/jobs" in paths
+        for member in (two, witness):
+            for path in paths:
+                status, body = request(member, path)
+                assert status < 500 or status == 503, (member.address, path, status, body)
+        assert "backup whole" in done(two.ask("job", "list")).out
