@@ -1,6 +1,8 @@
 // A simulated disk as the destination of backups, and the jobs that tests run on it.
 #pragma once
 
+#include <doctest/doctest.h>
+
 #include "core/features/backup/remote_backups.h"
 #include "core/features/backup/sealed_object.h"
 #include "core/features/stores/disk_store.h"
@@ -39,6 +41,26 @@ inline Task<Result<BackupOutcome>> run_backup_job(Node& node, BackupKind kind, s
 inline Task<Status> job_status(Node& node, BackupKind kind, std::string name, bool incomplete = false) {
   CO_TRY_STATUS(co_await run_backup_job(node, kind, std::move(name), incomplete));
   co_return Status{};
+}
+
+// Reads every byte of every backup without a node, and returns the names of the complete ones.
+inline Task<std::vector<std::string>> verified_backups(Env& env, Disk& disk) {
+  DiskStore store(disk);
+  const BackupTarget target = usb_stick();
+  const std::atomic<bool> never{false};
+  TransferProgress progress;
+  BackupRepository repository({env, store, target, never, &progress});
+  const auto listed = co_await repository.list("");
+  MUST(listed);
+  std::vector<std::string> names;
+  for (const ListedBackup& backup : *listed) {
+    CHECK_EQ(backup.problem, "");
+    const BackupJob job{.request = {.snapshot = backup.head.name}, .backup = backup.head.id};
+    const auto verified = co_await repository.verify(job);
+    CHECK_EQ(verified ? "" : verified.error().detail, "");
+    if (backup.head.is_complete()) names.push_back(backup.head.name);
+  }
+  co_return names;
 }
 
 inline Task<void> restore_in_background(Node& node) { (void)co_await job_status(node, BackupKind::restore, "monday"); }

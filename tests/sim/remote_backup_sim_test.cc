@@ -14,26 +14,6 @@
 namespace ringlet::sim::backup_store {
 namespace {
 
-// Reads every byte of every backup without a node, and returns the names of the complete ones.
-Task<std::vector<std::string>> verified_backups(Env& env, Disk& disk) {
-  DiskStore store(disk);
-  const BackupTarget target = usb_stick();
-  const std::atomic<bool> never{false};
-  TransferProgress progress;
-  BackupRepository repository({env, store, target, never, &progress});
-  const auto listed = co_await repository.list("");
-  MUST(listed);
-  std::vector<std::string> names;
-  for (const ListedBackup& backup : *listed) {
-    CHECK_EQ(backup.problem, "");
-    const BackupJob job{.request = {.snapshot = backup.head.name}, .backup = backup.head.id};
-    const auto verified = co_await repository.verify(job);
-    CHECK_EQ(verified ? "" : verified.error().detail, "");
-    if (backup.head.is_complete()) names.push_back(backup.head.name);
-  }
-  co_return names;
-}
-
 std::vector<std::string> stored_objects(Disk& store) {
   std::vector<std::string> paths;
   for (const std::string& node : store.list("nodes").value_or(std::vector<std::string>{})) {
