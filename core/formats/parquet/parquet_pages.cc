@@ -249,7 +249,7 @@ Status ParquetPages::load_page() {
 Status ParquetPages::unpack(Bytes& stored, size_t bytes, Bytes& out) const {
   bool whole = false;
   if (chunk_.codec == ParquetCodec::none) {
-    whole = true;
+    whole = stored.size() == bytes;
     out = std::move(stored);
   } else if (stored.empty()) {
     whole = true;

@@ -21,6 +21,7 @@ inline constexpr size_t kParquetPageBytesMax = 256u << 20;  // DuckDB makes them
 struct ParquetChunk {  // of a column in a row group
   uint64_t offset = 0, bytes = 0, entries = 0;
   ParquetCodec codec = ParquetCodec::none;
+  std::optional<ParquetType> type;  // repeats the schema's
 };
 
 struct ParquetLeaf {  // what the schema says of a column

@@ -39,7 +39,7 @@ struct Element {  // of the schema, which is a tree in preorder
   uint8_t type = 0;
   int64_t value_bytes = 0, repetition = required, children = 0;
   int64_t meaning = none, scale = 0, unit = 1;  // unit: 1 milliseconds, 2 micro, 3 nano
-  bool is_unsigned = false;
+  bool is_unsigned = false, has_name = false;
 };
 
 // The older way to say it.
@@ -79,6 +79,7 @@ Element read_element(ThriftReader& in) {
   int64_t converted = -1;
   in.begin();
   while (const int field = in.next_field()) {
+    element.has_name |= field == 4;
     if (field == 1)
       element.type = in.code();
     else if (field == 2)
@@ -113,7 +114,9 @@ ParquetChunk read_chunk(ThriftReader& in) {
     }
     in.begin();
     while (const int one = in.next_field()) {
-      if (one == 4)
+      if (one == 1)
+        chunk.type = static_cast<ParquetType>(in.code());
+      else if (one == 4)
         chunk.codec = static_cast<ParquetCodec>(in.code());
       else if (one == 5)
         chunk.entries = static_cast<uint64_t>(in.number());
@@ -137,6 +140,12 @@ double from_half(uint16_t bits) {
   double magnitude = exponent == 0 ? std::ldexp(fraction, -24) : std::ldexp(0x400 + fraction, exponent - 25);
   if (exponent == 0x1F) magnitude = fraction == 0 ? HUGE_VAL : std::numeric_limits<double>::quiet_NaN();
   return (bits & 0x8000) != 0 ? -magnitude : magnitude;
+}
+
+// A row has one entry in each column, or more in a list or a map.
+bool agrees(const ParquetChunk& chunk, const ParquetLeaf& leaf, uint64_t rows) {
+  if (chunk.type.value_or(leaf.type) != leaf.type) return false;
+  return leaf.repetition_max == 0 ? chunk.entries == rows : chunk.entries >= rows;
 }
 
 bool is_text(const Type& type) { return type.kind == TypeKind::text || type.kind == TypeKind::ascii; }
@@ -193,6 +202,7 @@ class ParquetReader::Schema {
   bool add_leaves(int repetitions, int definitions, int depth) {
     if (at_ == elements_.size() || depth == kDepthMax) return false;
     const Element& element = elements_[at_++];
+    if (!element.has_name || element.repetition < required || element.repetition > repeated) return false;
     repetitions += element.repetition == repeated ? 1 : 0;
     definitions += element.repetition != required ? 1 : 0;
     for (int64_t child = 0; child < element.children; ++child)
@@ -259,14 +269,20 @@ Result<std::unique_ptr<ParquetReader>> ParquetReader::open(std::unique_ptr<File>
   return reader;
 }
 
+// The metadata has no checksum, so whatever it says twice must agree.
 Status ParquetReader::read_metadata(BytesView metadata) {
   const auto wrong = [] { return fail(Errc::corrupt, ""); };
   ThriftReader in(metadata);
   std::vector<Element> elements;
+  std::optional<uint64_t> stated_rows;
+  bool has_groups = false;
   while (const int field = in.next_field()) {
     if (field == 2) {
       for (size_t n = in.list(); n > 0 && !in.bad(); --n) elements.push_back(read_element(in));
+    } else if (field == 3) {
+      stated_rows = static_cast<uint64_t>(in.number());
     } else if (field == 4) {
+      has_groups = true;
       for (size_t n = in.list(); n > 0 && !in.bad(); --n) {
         Group& group = groups_.emplace_back();
         in.begin();
@@ -284,8 +300,13 @@ Status ParquetReader::read_metadata(BytesView metadata) {
     }
   }
   if (in.bad() || !Schema(std::move(elements), *this).take()) return wrong();
-  for (const Group& group : groups_)
+  if (!has_groups || !stated_rows) return wrong();
+  if (*stated_rows != 0 && *stated_rows != rows()) return wrong();  // some writers leave it at 0
+  for (const Group& group : groups_) {
     if (group.chunks.size() != leaves_.size()) return wrong();
+    for (size_t i = 0; i < leaves_.size(); ++i)
+      if (!agrees(group.chunks[i], leaves_[i].stored, group.rows)) return wrong();
+  }
   return {};
 }
 

@@ -159,6 +159,24 @@ TEST_SUITE("parquet reader") {
     }
   }
 
+  TEST_CASE("a corrupt byte in the metadata never loses a row or the name of a column") {
+    const Bytes whole = bytes_of(kPagesOfVersion2);
+    const std::vector types{native_type(Kind::boolean), native_type(Kind::date), native_type(Kind::float_)};
+    const size_t end = whole.size() - 8;
+    for (size_t n = end - load_little<uint32_t>(&whole[end]); n < end; ++n)
+      for (const int mask :
+           {0x01, 0x02, 0x04, 0x08, 0x10, 0x20, 0x40, 0x80, 0xFF, int{static_cast<uint8_t>(whole[n])}}) {
+        Bytes changed = whole;
+        changed[n] = static_cast<char>(changed[n] ^ mask);
+        const auto rows = rows_of(changed, types);
+        if (!rows) continue;
+        INFO("byte " << n << ", mask " << mask);
+        CHECK_EQ(rows->size(), 4);
+        const auto reader = open(changed);
+        for (size_t i = 0; i < types.size(); ++i) CHECK_FALSE((*reader)->name_of(i).empty());
+      }
+  }
+
   TEST_CASE("a file cut anywhere is refused, and one with any byte changed read or refused") {
     for (const auto hex : {kByPyarrow, kPagesOfVersion2}) {
       const Bytes whole = bytes_of(hex);
