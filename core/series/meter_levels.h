@@ -26,6 +26,7 @@ inline constexpr double kEstablishedSteps =
 inline constexpr double kJitterSteps = 0.125;  // a drop of this part of a step is jitter
 inline constexpr double kFlickerShare = 1e-5;  // of the reading: a change in its last digits
 inline constexpr double kDayTicks = 86'400'000.;
+inline constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
 
 struct MeterRules {
   Kind kind = Kind::real;
@@ -81,6 +82,8 @@ class MeterSteps {
   bool is_steep(size_t i) const { return !is_net() && rise(i) > value(i - 1); }
   // Whether so much time has passed that a daily counter has started again.
   bool spans_a_day(size_t i) const { return ticks(i) >= 0.9 * kDayTicks; }
+  // A meter that has just started may send 0 with a time of years ago. So long a gap would explain any reading after it.
+  bool follows_old_zero(size_t i) const { return value(i - 1) == 0 && ticks(i) > kCycleTicksMax; }
 
   // The owner's largest rate rules steps out. Over a long gap it allows almost any new meter or false reading, so it settles only the
   // short steps of a meter whose kind is declared too: a lifetime meter's rises, and all steps of a counter that starts again.

@@ -10,6 +10,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <tuple>
 
 #include "tests/unit/series/meter_query.h"
 
@@ -335,6 +336,33 @@ TEST_SUITE("meters") {
     CHECK_EQ(settled(hourly({3, 1, -2, -4, -1}), {MeterKind::net}), -4);
     const Answer too_fast = ask(hourly({5000, 5001, 5400, 5401}), 0, INT64_MAX, {MeterKind::lifetime, 5. / kHour});
     CHECK((too_fast.total == 2 && too_fast.doubts.size() == 1));
+  }
+
+  TEST_CASE("the examples of the specification have the increase and the warning that it states") {
+    const std::tuple<Readings, double, bool> examples[] = {
+        {hourly({5000, 5001, 5000.9, 5002}), 2, false}, {hourly({5000, 5001, 0, 0, 5002}), 2, false},
+        {hourly({99997, 99998, 99999, 1}), 4, false},   {hourly({0, 4, 9, 0, 5, 11, 1, 6}), 26, false},
+        {hourly({40, 55, 0, 70, 85}), 100, true},       {hourly({5000, 5001, 3}), 4, true},
+        {hourly({5000, 5001, 4990, 4991}), 2, true},    {hourly({0, 12000}), 12000, true},
+        {hourly({5000, 5001, 5400, 5401}), 401, true}};
+    for (const auto& [readings, increase, warns] : examples) {
+      const Answer answer = ask(readings, 0, INT64_MAX);
+      CHECK_EQ(answer.total, doctest::Approx(increase));
+      CHECK_MESSAGE(answer.doubts.empty() != warns, "the increase of " << increase);
+    }
+  }
+
+  TEST_CASE("a zero that a wrong clock has dated long ago does not enter a total without a warning") {
+    for (const MeterFacts facts :
+         {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::lifetime, 5. / kHour}, {MeterKind::net}})
+      for (const Time days : {90, 365, 20'000})
+        for (const int count : {3, 100, 1000}) {
+          Readings readings{{0, 0, 0}};
+          for (int i = 0; i < count; ++i) readings.push_back({days * kDay + i * kHour, 5001. + i, 0});
+          const Answer answer = ask(readings, days * kDay, INT64_MAX, facts);
+          CHECK_MESSAGE((answer.total == count - 1 || !answer.doubts.empty()), days << " days, " << count);
+        }
+    CHECK_FALSE(doubted(series_of(91 * kDay, 8, [](int i) { return 900 * i; })));  // a new meter that is read quarterly
   }
 
   TEST_CASE("the kind and the largest rate settle a lifetime meter's burst") {
