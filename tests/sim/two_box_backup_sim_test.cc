@@ -72,6 +72,15 @@ Task<void> report_lone_backups(TwoBoxes& boxes) {
   for (const size_t machine : {0, 1}) boxes.expect_last_job(machine, "thursday", true);
 }
 
+Task<void> back_up_before_loss_is_noticed(TwoBoxes& boxes) {
+  co_await boxes.begin(kNewestFormat);
+  co_await boxes.cluster.crash(boxes.lost);
+  const Status taken = co_await boxes.back_up("tuesday");
+  CHECK_EQ(taken ? "" : taken.error().detail, "");
+  co_await boxes.bring_back();
+  for (const size_t machine : {0, 1}) boxes.expect_last_job(machine, "tuesday", false);
+}
+
 Task<void> report_failed_lone_backup(TwoBoxes& boxes) {
   co_await boxes.begin(kNewestFormat);
   co_await boxes.lose_one();
@@ -138,6 +147,10 @@ Task<void> back_up_during_upgrade(TwoBoxes& boxes) {
 TEST_SUITE("two_box_backup_sim") {
   TEST_CASE("sim: a backup from one of two boxes is the last job, for both once the other is back, until a later one") {
     with_either_box_lost(report_lone_backups);
+  }
+
+  TEST_CASE("sim: one of two boxes takes a backup right after the other has died") {
+    with_either_box_lost(back_up_before_loss_is_noticed);
   }
 
   TEST_CASE("sim: both boxes learn that a backup from one of them found its destination full") {

@@ -2,6 +2,7 @@
 #include "core/features/backup/remote_backups.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/numbers.h"
 #include "core/catalog/catalog_retry.h"
@@ -341,6 +342,9 @@ Task<Result<BackupOutcome>> RemoteBackups::run(BackupJob wish) {
         "names that begin with auto- or end with .unfinished are reserved: choose a name other than " + name);
   if (is_backup) CO_TRY_STATUS(node_.snapshots().tables_in({wish.request.keyspace, wish.request.table}));
   CO_TRY_STATUS(check_can_start(wish));
+  // The other box may have just died. By the time the probe has failed, this node knows that and continues alone.
+  if (is_backup && node_.catalog().members().voters.size() <= 2 && !must_back_up_alone())
+    std::ignore = co_await has_majority();
   wish.is_two_phase = wish.kind == BackupKind::restore && node_.catalog().format() >= kRingJobFormat;
   CO_TRY_STATUS(co_await prepare(wish));
   const RingRef ring = co_await node_.catalog().ring();
