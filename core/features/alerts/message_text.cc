@@ -37,6 +37,14 @@ std::string without_middle(std::string_view text, size_t bytes_max) {
   return std::string(text.substr(0, valid_utf8_prefix(text.substr(0, bytes_max / 2)))).append("...").append(end);
 }
 
+// A finding says first what is wrong, and then what still works.
+std::string headline_of(const Change& change) {
+  const std::string_view text = change.text;
+  if (text.size() <= kTitleBytesMax || !tags_of(change.series).contains("finding"))
+    return without_middle(text, kTitleBytesMax);
+  return std::string(text.substr(0, valid_utf8_prefix(text.substr(0, kTitleBytesMax)))) + "...";
+}
+
 std::string line_of(const Change& change, const Message& message, Format format) {
   const std::string suffix = " (" + message.origin.sender + ", " + utc_text(change.time_ms) + ")\n";
   for (size_t bytes = 600;; bytes = bytes * 3 / 4) {
@@ -139,7 +147,7 @@ std::string text_of(const Message& message, Format format) {
 std::string title_of(const Message& message) {
   const size_t others = message.changes.size() - 1;
   const ChangeRef first = by_importance({.changes = message.changes}).front();
-  std::string title = message.origin.sender + ": " + without_middle(first->text, kTitleBytesMax);
+  std::string title = message.origin.sender + ": " + headline_of(*first);
   const auto firing = message.firing_by_rule.find(first->rule);
   if (others > 0)
     title += " (and " + grouped(others) + " more)";

@@ -211,6 +211,19 @@ TEST_SUITE("delivery") {
     CHECK(b.got("it is bad (and 1 more)"));
   }
 
+  TEST_CASE("a mail's subject keeps the beginning of a long finding, which says what is wrong") {
+    DeliveryBench b(Format::email);
+    b.ledger.record(b.rules[0],
+                    {.series = series_name({{"finding", "disk_full"}, {"severity", "bad"}}),
+                     .state = State::firing,
+                     .time_ms = b.now.ms,
+                     .text = "The disk is full. Writes are rejected. " + std::string(200, 'x') + " Reads still work."},
+                    b.now.ms, b.now.ms, b.now.ms);
+    b.run(60);
+    CHECK(b.got("x..."));
+    CHECK_FALSE(b.got("...x"));
+  }
+
   TEST_CASE("Retry-After is honoured, on the receiver's clock and for at most an hour") {
     for (const Format format : {Format::json, Format::heartbeat}) {
       DeliveryBench b(format);
