@@ -1,10 +1,14 @@
 // Turns the failures of a request into advice about the node and the flags.
 #include "cli/client/admin_response.h"
 
+#include <atomic>
+#include <cstdio>
+
 #include "cli/client/login_advice.h"
 #include "cli/client/node_connection.h"
 #include "core/base/json.h"
 #include "core/base/must.h"
+#include "core/base/utf8.h"
 #include "net/client/http_client.h"
 #include "net/client/node_address.h"
 
@@ -15,6 +19,12 @@ std::string error_of(const std::string& body) {
   const auto json = nlohmann::json::parse(body, nullptr, false);
   if (json.is_object() && json.contains("error") && json["error"].is_string()) return json["error"].get<std::string>();
   return body.substr(0, body.find('\n'));
+}
+
+// A command may send several requests that get the same warning.
+void print_warning_once(std::string_view warning) {
+  static std::atomic_flag is_printed;
+  if (!warning.empty() && !is_printed.test_and_set()) std::fprintf(stderr, "warning: %s\n", printable(warning).c_str());
 }
 
 Result<client::Connection> connect(const AdminAddress& address, const std::string& host, uint16_t port) {
@@ -56,6 +66,7 @@ Result<AdminResponse> AdminResponse::open(const AdminAddress& address, const std
   if (!response) return fail(opened.explained(fail(response.error())).error());
   opened.response_ = *std::move(response);
   const int status = opened.response_->head().status;
+  if (method == "GET") print_warning_once(opened.response_->head().header("x-ringlet-warning"));
   if (status == 200) return opened;
   TRY(const std::string content, opened.read_all());
   if (status == 401 && address.user.empty() && path != "/api/v1/claim")

@@ -23,7 +23,7 @@ constexpr std::string_view kFrame = R"({
   "paths": {},
   "components": {
     "securitySchemes": {"password": {"type": "http", "scheme": "basic"}, "token": {"type": "http", "scheme": "bearer"}},
-    "headers": {"Warning": {"description": "Names input that was ignored, or says why a result in CSV may be incomplete.", "schema": {"type": "string"}}},
+    "headers": {"Warning": {"description": "Names input that was ignored, or says why a result may be incomplete.", "schema": {"type": "string"}}},
     "responses": {"Error": {
       "description": "The request failed. InfluxDB 2's routes give the reason in `message`, health probes in `why`, and all others in `error`. A request that breaks HTTP or its limits gets plain text.",
       "content": {"text/plain": {}, "text/csv": {}, "application/json": {"schema": {

@@ -234,7 +234,8 @@ Task<Result<std::string>> remove_schedule(const Json& body, Node& node) {
 using RemoteHandler = std::function<Task<Result<std::string>>(const Json&, Node&)>;
 
 Task<Response> respond(RemoteHandler handler, const Json& body, Node& node) {
-  if (node.find_service<RemoteBackups>() == nullptr) co_return refuse(503, "this node has no remote backups");
+  if (node.find_service<RemoteBackups>() == nullptr)
+    co_return refuse(503, "this node takes no backups, because it is a witness or only exports: ask a data node");
   auto done = co_await handler(body, node);
   co_return answer(std::move(done));
 }

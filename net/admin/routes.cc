@@ -133,6 +133,8 @@ Task<Response> Routes::call(const Route& route, const Request& request, Exposure
     const Call checked{request, spec, body, query};
     response = co_await route.handler(checked, *who);
     for (const std::string& warning : *warnings) response.headers.emplace_back(kWarningHeader, warning);
+    if (spec.method == "GET" && std::ranges::any_of(warned_reads_, is_prefix))
+      response.headers.emplace_back(kWarningHeader, read_warning_);
   } else {
     response = refuse(warnings.error());
   }

@@ -58,6 +58,12 @@ class Routes {
     limit_reason_ = std::move(reason);
   }
 
+  // From now on a GET of a path with one of these prefixes has `warning` in its response's header.
+  void warn_of_reads(std::vector<std::string> prefixes, std::string warning) {
+    warned_reads_ = std::move(prefixes);
+    read_warning_ = std::move(warning);
+  }
+
   // Told of every answered request that may have changed something and needed an administrator, whatever came of it.
   using ChangeListener = std::function<void(const RouteSpec&, const Request&, const Identity&, const Response&)>;
   void on_change(ChangeListener listener) { changed_ = std::move(listener); }
@@ -83,6 +89,8 @@ class Routes {
   std::vector<std::string> hosts_;
   std::vector<std::string> changeable_;  // empty: every path
   std::string limit_reason_;
+  std::vector<std::string> warned_reads_;
+  std::string read_warning_;
   ChangeListener changed_;
   std::string_view section_;
 };

@@ -175,7 +175,7 @@ def corrupt_survivor() -> None:
 
 @test
 def reads_without_services() -> None:
-    """a witness and a box that only exports respond to every GET, and that box lists the last backup"""
+    """a witness and a box that only exports respond to every GET, and say which of their lists may be incomplete"""
     with Ring(2, lambda number: ("--witness",) if number == 3 else ()) as ring:
         one, two = ring.members
         witness = ring.member()
@@ -192,4 +192,8 @@ def reads_without_services() -> None:
             for path in paths:
                 status, body = request(member, path)
                 assert status < 500 or status == 503, (member.address, path, status, body)
+            for command in ("alert", "backup", "rollup", "uplink"):
+                listed = done(member.ask(command, "status" if command == "backup" else "list"))
+                assert listed.err.count("may be incomplete") == 1, listed
         assert "backup whole" in done(two.ask("job", "list")).out
+        assert not done(one.ask("alert", "list")).err
