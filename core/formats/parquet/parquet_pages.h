@@ -21,7 +21,10 @@ inline constexpr size_t kParquetPageBytesMax = 256u << 20;  // DuckDB makes them
 struct ParquetChunk {  // of a column in a row group
   uint64_t offset = 0, bytes = 0, entries = 0;
   ParquetCodec codec = ParquetCodec::none;
-  std::optional<ParquetType> type;  // repeats the schema's
+  // These repeat or follow from the schema.
+  std::optional<ParquetType> type;
+  size_t definition_levels = 0;  // 0: not stated
+  bool has_nulls = false;
 };
 
 struct ParquetLeaf {  // what the schema says of a column

@@ -103,6 +103,31 @@ Element read_element(ThriftReader& in) {
   return element;
 }
 
+bool read_has_nulls(ThriftReader& in) {  // from Statistics
+  bool has_nulls = false;
+  in.begin();
+  while (const int field = in.next_field())
+    if (field == 3)
+      has_nulls = in.number() > 0;
+    else
+      in.skip();
+  return has_nulls;
+}
+
+size_t read_definition_levels(ThriftReader& in) {  // from SizeStatistics, which has a count for each level
+  size_t levels = 0;
+  in.begin();
+  while (const int field = in.next_field()) {
+    if (field != 3) {
+      in.skip();
+      continue;
+    }
+    levels = in.list();
+    for (size_t i = 0; i < levels && !in.bad(); ++i) in.skip();
+  }
+  return levels;
+}
+
 ParquetChunk read_chunk(ThriftReader& in) {
   ParquetChunk chunk;
   uint64_t dictionary = 0;
@@ -126,6 +151,10 @@ ParquetChunk read_chunk(ThriftReader& in) {
         chunk.offset = static_cast<uint64_t>(in.number());
       else if (one == 11)
         dictionary = static_cast<uint64_t>(in.number());
+      else if (one == 12)
+        chunk.has_nulls = read_has_nulls(in);
+      else if (one == 16)
+        chunk.definition_levels = read_definition_levels(in);
       else
         in.skip();
     }
@@ -144,7 +173,8 @@ double from_half(uint16_t bits) {
 
 // A row has one entry in each column, or more in a list or a map.
 bool agrees(const ParquetChunk& chunk, const ParquetLeaf& leaf, uint64_t rows) {
-  if (chunk.type.value_or(leaf.type) != leaf.type) return false;
+  if (chunk.type.value_or(leaf.type) != leaf.type || (chunk.has_nulls && leaf.definition_max == 0)) return false;
+  if (chunk.definition_levels != 0 && chunk.definition_levels != leaf.definition_max + 1U) return false;
   return leaf.repetition_max == 0 ? chunk.entries == rows : chunk.entries >= rows;
 }
 

@@ -177,6 +177,11 @@ TEST_SUITE("parquet reader") {
       }
   }
 
+  TEST_CASE("a column with nulls is refused if its schema calls it required") {
+    std::string hex(kByPyarrow);
+    CHECK_FALSE(open(bytes_of(hex.replace(hex.find("150c2502180176"), 8, "150c2500"))));
+  }
+
   TEST_CASE("a file cut anywhere is refused, and one with any byte changed read or refused") {
     for (const auto hex : {kByPyarrow, kPagesOfVersion2}) {
       const Bytes whole = bytes_of(hex);
