@@ -19,7 +19,8 @@ constexpr size_t kAroundSteps = 2 * kNearSteps;  // how far a doubt spreads
 constexpr double kFarFactor = 30;                // times the pace: no jitter and no restart is so large
 constexpr double kImpossibleFactor = 1000;       // times every step nearby
 constexpr double kYoungReadingMax = 100;  // what a counter may reach from 0 in a step, if no other step gives a measure
-constexpr double kHabitTicks = 5 * kDayTicks;  // in so long a time, a meter has shown its largest steps
+constexpr double kHabitTicks = 5 * kDayTicks;         // in so long a time, a meter has shown its largest steps
+constexpr double kGapTicksMax = 3 * 365 * kDayTicks;  // no meter is read so seldom
 
 struct Register {
   double size = 0;  // the value at which it shows 0 again
@@ -210,7 +211,7 @@ class StepJudge : MeterSteps {
   bool is_ordinary(size_t i) {
     const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
     if (exceeds_rate(amount, i - 1, i)) return false;
-    if (leaps_from_zero(i) && follows_old_zero(i) && !is_usual(i, amount, 0)) {
+    if (leaps_from_zero(i) && follows_old_zero(i) && (ticks(i) > kGapTicksMax || !is_usual(i, amount, 0))) {
       want_all(i);
       return false;
     }
@@ -471,9 +472,7 @@ class StepJudge : MeterSteps {
     // If the drop is slight or the next step undoes it, one of the two readings was probably false, and the steps around make up for it.
     const bool is_undone = is_step(i + 1) && difference(i - 1, i + 1) >= 0 && rise(i + 1) > 1.5 * step;
     const bool undoes = is_step(i - 1) && difference(i - 2, i) >= 0 && rise(i - 1) > 1.5 * step;
-    const bool climbs_around = is_step(i - 1) && is_step(i + 1) && rise(i - 1) > 0 && rise(i + 1) > 0;
-    if ((step == 0 && !climbs_around) || is_undone || undoes || (10'000 * size <= level && is_mild(i)))
-      return doubt(i, Doubt::jump, -size);
+    if (is_undone || undoes || (10'000 * size <= level && is_mild(i))) return doubt(i, Doubt::jump, -size);
     doubt(i, Doubt::left_out, 0);
   }
 

@@ -352,6 +352,13 @@ TEST_SUITE("meters") {
     }
   }
 
+  TEST_CASE("a drop in a short series gives no negative total") {
+    CHECK_EQ(doubted(hourly({5000, 4990, 4991})), 1);
+    CHECK_EQ(doubted(hourly({5000, 5001, 4990})), 1);
+    CHECK_EQ(doubted(hourly({5000, 4990})), 0);
+    CHECK_EQ(doubted(hourly({5000, 5000, 4999, 4999})), 0);
+  }
+
   TEST_CASE("a zero that a wrong clock has dated long ago does not enter a total without a warning") {
     for (const MeterFacts facts :
          {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::lifetime, 5. / kHour}, {MeterKind::net}})
@@ -362,6 +369,9 @@ TEST_SUITE("meters") {
           const Answer answer = ask(readings, days * kDay, INT64_MAX, facts);
           CHECK_MESSAGE((answer.total == count - 1 || !answer.doubts.empty()), days << " days, " << count);
         }
+    Readings monthly{{0, 0, 0}};
+    for (int i = 0; i < 3; ++i) monthly.push_back({(9000 + 30 * i) * kDay, 800. + 300 * i, 0});
+    CHECK(doubted(monthly));
     CHECK_FALSE(doubted(series_of(91 * kDay, 8, [](int i) { return 900 * i; })));  // a new meter that is read quarterly
   }
 
