@@ -496,6 +496,19 @@ class StepJudge : MeterSteps {
       doubt(i, Doubt::jump, rise(i));
   }
 
+  // The same if the meter has counted a little since that zero. Several such returns would pass for a counter's usual bursts.
+  void doubt_late_return(size_t i) {
+    if (is_net() || is_resetting() || rise(i) < kFarFactor * std::max(pace_at(i), value(i - 1))) return;
+    for (size_t fall = i - 1; is_step(fall) && fall + kNearSteps > i; --fall) {
+      if (!is_fall(fall)) continue;
+      const double gain = difference(fall - 1, i);
+      const double reach = pace(fall, i, ticks_between(levels_[fall - 1].last, levels_[i].first));
+      if (fall + 1 < i && gain >= 0 && gain < std::min(kUsualFactor * reach, value(i) / kFarFactor))
+        doubt(i, Doubt::jump, rise(i));
+      return;
+    }
+  }
+
   // A rise, or any step of a net meter, that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.
   void judge_jump(size_t i) {
     constexpr double kSureDays = 100;
@@ -508,7 +521,10 @@ class StepJudge : MeterSteps {
         is_steep(i) && ((step > 0 && size > kImpossibleFactor * step && from > kEstablishedSteps * step) ||
                         (from > kYoungReadingMax && size > kImpossibleFactor * from));
     if (!is_mild(i)) want_all(i);  // even if it is ordinary, it may lie within an excursion
-    if (((!is_impossible && !leaves_high_level) || is_allowed(i, size)) && is_ordinary(i)) return doubt_false_zero(i);
+    if (((!is_impossible && !leaves_high_level) || is_allowed(i, size)) && is_ordinary(i)) {
+      doubt_late_return(i);
+      return doubt_false_zero(i);
+    }
     want_all(i);
     if (wakes_first(i, kFarFactor)) {
       verdicts_[i].amount = 0;

@@ -481,6 +481,7 @@ TEST_SUITE("meters") {
              {"the range begins within a false value that the counter catches up with", daily_glitches, 8361},
              {"the range begins with a slight drop from a held false value", glitches, 12452},
              {"a high reading shifts by five steps and stays there", drifting_glitch, 8668},
+             {"repeated returns after counting from zero are no bursts", drifting_glitch, 1240, {Reader::daily}},
              {"two false rises in a row do not vouch for each other", drifting_glitch, 1621, {Reader::daily}},
              {"a short series rises by five steps", daily_glitches, 7684, {Reader::monthly, true}},
              {"a short series rises within a rate that allows anything",
