@@ -117,11 +117,11 @@ AdminApi::AdminApi(Node& node, HostProbe& probe, HealthMonitor& health, Reporter
   std::vector<std::string> without_rows{
       "/api/v1/query",  "/api/v1/session",  "/api/v1/clock",        "/api/v1/restart",
       "/api/v1/nodes/", "/api/v1/firmware", "/api/v1/certificates", std::string(kRestartLockPath)};
-  const std::vector<std::string> of_features{"/api/v1/alerts",   "/api/v1/backups",   "/api/v1/datasets",
-                                             "/api/v1/hub",      "/api/v1/mqtt",      "/api/v1/overview",
-                                             "/api/v1/rollouts", "/api/v1/rollups",   "/api/v1/sites",
-                                             "/api/v1/uplinks",  "/api/v1/rejections"};
+  std::vector<std::string> of_features{"/api/v1/alerts", "/api/v1/backups",  "/api/v1/datasets",  "/api/v1/hub",
+                                       "/api/v1/mqtt",   "/api/v1/overview", "/api/v1/rollouts",  "/api/v1/rollups",
+                                       "/api/v1/sites",  "/api/v1/uplinks",  "/api/v1/rejections"};
   if (node.info().is_witness) {
+    of_features.emplace_back("/api/v1/jobs");  // it cannot read how jobs have ended
     routes_.warn_of_reads(of_features, "this node is a witness, so its answer may be incomplete: ask a data node");
     without_rows.emplace_back(kCancelJobPath);
     routes_.limit_changes(std::move(without_rows),

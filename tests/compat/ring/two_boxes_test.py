@@ -195,5 +195,7 @@ def reads_without_services() -> None:
             for command in ("alert", "backup", "rollup", "uplink"):
                 listed = done(member.ask(command, "status" if command == "backup" else "list"))
                 assert listed.err.count("may be incomplete") == 1, listed
-        assert "backup whole" in done(two.ask("job", "list")).out
+        jobs = done(two.ask("job", "list"))
+        assert "backup whole" in jobs.out and not jobs.err, jobs
+        assert "may be incomplete" in done(witness.ask("job", "list")).err
         assert not done(one.ask("alert", "list")).err
