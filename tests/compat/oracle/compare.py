@@ -34,6 +34,8 @@ TIMES = 3
 ALL_ROWS = Statement("SELECT * FROM t")
 LARGE = re.compile(r"\d{5,}")  # as all TTLs are that have not run out
 FLOAT = re.compile(r"\b\d\.\d{1,8}E-?\d+\b")
+WIDE = re.compile("[\U00010000-\U0010ffff]")  # two units of UTF-16
+MASK = re.compile(f"([*?]|{WIDE.pattern})+")
 SECONDS_APART_MAX = 100
 SUMS_UP = re.compile(r"LIMIT|GROUP|(count|min|max|sum|avg)\(")  # rows that are missing then show in others
 OF_AN_INDEX = re.compile("(CREATE|DROP) (CUSTOM )?INDEX")
@@ -133,6 +135,9 @@ class History:
             remarks += " -- the same floats"
         if re.search(r"4\.9E-324|1\.4E-45|0\.0{323}49\b|0\.0{44}14\b", str(outcomes[0].shown())):
             remarks += " -- the least float"
+        if (len({MASK.sub("*", "\n".join(outcome.shown())) for outcome in outcomes}) == 1
+                and any(WIDE.search(s.plain().text) for s in self.done)):
+            remarks += " -- the same but for masks of wide characters"
         if "+292275056-" in str(outcomes[0].shown()):
             remarks += " -- the least timestamp"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)

@@ -31,6 +31,7 @@ KNOWN = [
     ("^(names|rows)$", " -- a condition on an element of a map", "", "", "Cassandra compares the element by the type of the map's keys"),
     ("^invalid and rows", r"IN \(\).*ORDER BY", "Cannot page queries", "", "an answer that can have no row needs no pages"),
     ("^rows$", r"\b(\w+)\[(.*?)(\.\.|\]).*\b\1\[\2(\.\.|\]).* FROM", "", "", "of two slices of a collection that begin alike Cassandra reads the first alone"),
+    ("^rows$", r"mask_(inner|outer)\(.* -- the same but for masks", "", "", "Cassandra masks units of UTF-16, which cuts some characters in half"),
     ("^rows$", r"log10\(", "", "", "Cassandra gives the logarithm of 1 another scale"),
     (FINDS_MORE, " -- in a static collection", "", "", "Cassandra finds elements that were removed from a static collection"),
     (FINDS_LESS, " -- in a frozen collection beside SAI", "", "", "Cassandra finds nothing in frozen collections where it goes by an SAI index"),
