@@ -46,7 +46,8 @@ bool MeterSteps::is_plain(size_t i) const {
   // reading to which the counter has climbed in an ordinary way.
   const bool is_small = !is_net() && kEstablishedSteps * size > value(i - 1);
   if (is_small && !follows_rise) return false;
-  const double time = drops ? 0 : ticks(i), most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
+  const double time = drops || ticks(i) > kGapTicksMax ? 0 : ticks(i);
+  const double most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
   const double factor = drops ? kJitterSteps : kUsualFactor;
   for (size_t away = 1; away < kNearSteps; ++away)
     if ((i > away && most <= factor * sustained(i - away, time)) || most <= factor * sustained(i + away + 1, time))

@@ -26,7 +26,8 @@ inline constexpr double kEstablishedSteps =
 inline constexpr double kJitterSteps = 0.125;  // a drop of this part of a step is jitter
 inline constexpr double kFlickerShare = 1e-5;  // of the reading: a change in its last digits
 inline constexpr double kDayTicks = 86'400'000.;
-inline constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
+inline constexpr double kCycleTicksMax = 35 * kDayTicks;     // a counter that starts again does so at least monthly
+inline constexpr double kGapTicksMax = 3 * 365 * kDayTicks;  // no meter is read so seldom, so a clock was wrong
 
 struct MeterRules {
   Kind kind = Kind::real;

@@ -20,8 +20,7 @@ constexpr size_t kAroundSteps = 2 * kNearSteps;  // how far a doubt spreads
 constexpr double kFarFactor = 30;                // times the pace: no jitter and no restart is so large
 constexpr double kImpossibleFactor = 1000;       // times every step nearby
 constexpr double kYoungReadingMax = 100;  // what a counter may reach from 0 in a step, if no other step gives a measure
-constexpr double kHabitTicks = 5 * kDayTicks;         // in so long a time, a meter has shown its largest steps
-constexpr double kGapTicksMax = 3 * 365 * kDayTicks;  // no meter is read so seldom
+constexpr double kHabitTicks = 5 * kDayTicks;  // in so long a time, a meter has shown its largest steps
 
 struct Register {
   double size = 0;  // the value at which it shows 0 again
@@ -165,7 +164,8 @@ class StepJudge : MeterPace {
   bool is_ordinary(size_t i) {
     const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
     if (exceeds_rate(amount, i - 1, i)) return false;
-    if (leaps_from_zero(i) && follows_old_zero(i) && (ticks(i) > kGapTicksMax || !is_usual(i, amount, 0))) {
+    const bool leaves_old_zero = leaps_from_zero(i) && follows_old_zero(i), spans_years = ticks(i) > kGapTicksMax;
+    if ((leaves_old_zero && spans_years) || ((leaves_old_zero || spans_years) && !is_usual(i, amount, 0))) {
       want_all(i);
       return false;
     }
@@ -254,7 +254,7 @@ class StepJudge : MeterPace {
     const bool is_odd = (gain == 0 && length > 1) || gain < -std::abs(level) / 100 || (gain > level && !is_net());
     if (step == 0) {
       if (gain > away / 10 || (level == 1 && gain == 0)) return {};  // the second is a switch
-      return Excursion{leaves, returns, is_odd || gain == 0 || gain > away / 100};
+      return Excursion{leaves, returns, is_odd || gain <= 0 || gain > away / 100};
     }
 
     // It lands where the meter would be by now. If it does not, only a direct return to a high level is taken for one.
@@ -422,11 +422,12 @@ class StepJudge : MeterPace {
     verdicts_[i].amount = -size;
     const double step = pace(i, i, 0);
     if (size <= kJitterSteps * step || is_usual(i, kUsualFactor * size / kJitterSteps, 0)) return;
-    if (step == 0 && 10'000 * size <= level) return want_all(i);  // nothing else has been seen to flow
     // If the drop is slight or the next step undoes it, one of the two readings was probably false, and the steps around make up for it.
     const bool is_undone = is_step(i + 1) && difference(i - 1, i + 1) >= 0 && rise(i + 1) > 1.5 * step;
     const bool undoes = is_step(i - 1) && difference(i - 2, i) >= 0 && rise(i - 1) > 1.5 * step;
-    if (is_undone || undoes || (10'000 * size <= level && is_mild(i))) return doubt(i, Doubt::jump, -size);
+    const bool is_slight = 10'000 * size <= level;
+    if (step == 0 && is_slight && (is_undone || undoes)) return want_all(i);  // the last digits of an idle meter
+    if (is_undone || undoes || (is_slight && is_mild(i))) return doubt(i, Doubt::jump, -size);
     doubt(i, Doubt::left_out, 0);
   }
 
@@ -452,13 +453,15 @@ class StepJudge : MeterPace {
 
   // The same if the meter has counted a little since that zero. Several such returns would pass for a counter's usual bursts.
   void doubt_late_return(size_t i) {
-    if (is_net() || is_resetting() || rise(i) < kFarFactor * std::max(pace_at(i), value(i - 1))) return;
+    if (is_net() || is_resetting() || rise(i) < std::max(kFarFactor / 2 * pace_at(i), kUsualFactor * value(i - 1)))
+      return;
     for (size_t fall = i - 1; is_step(fall) && fall + kNearSteps > i; --fall) {
       if (!is_fall(fall)) continue;
       const double gain = difference(fall - 1, i);
       const double reach = pace(fall, i, ticks_between(levels_[fall - 1].last, levels_[i].first));
-      if (fall + 1 < i && gain >= 0 && gain < std::min(kUsualFactor * reach, value(i) / kFarFactor))
-        doubt(i, Doubt::jump, rise(i));
+      // Among bursts, any burst lands within reach, so only a very close landing is evidence there.
+      const bool stands_out = kUsualFactor * reach < rise(i) || kFarFactor * gain < value(i);
+      if (fall + 1 < i && gain >= 0 && gain < kUsualFactor * reach && stands_out) doubt(i, Doubt::jump, rise(i));
       return;
     }
   }

@@ -359,6 +359,32 @@ TEST_SUITE("meters") {
     CHECK_EQ(doubted(hourly({5000, 5000, 4999, 4999})), 0);
   }
 
+  TEST_CASE("a meter that has only gone backwards is in doubt") {
+    for (const Readings& readings : {hourly({5000, 4999.9}), hourly({500000, 499990}), hourly({5000, 4999.9, 4999.8}),
+                                     hourly({5000, 0, 4999}), hourly({50000, 0, 49990}), hourly({5000, 9000, 4999.9})})
+      CHECK_MESSAGE(doubted(readings), readings.front().shown << " to " << readings.back().shown);
+    CHECK_FALSE(doubted(hourly({5000, 4999.99, 5000, 4999.99, 5000})));  // the last digit of an idle meter
+  }
+
+  TEST_CASE("a small meter's repeated leaps back to its level do not count without a warning") {
+    for (const Time interval : {kHour, kDay})
+      for (const int level : {100, 200, 500, 1000})
+        for (const size_t count : {28UZ, 52UZ}) {
+          const Readings readings =
+              series_of(interval, count, [=](int i) { return i % 8 < 4 ? level + (5 * i) : 5 * (i % 4); });
+          const Answer answer = ask(readings, 0, INT64_MAX);
+          CHECK_MESSAGE((answer.total == 5 * static_cast<double>(count - 1) || !answer.doubts.empty()), level);
+        }
+  }
+
+  TEST_CASE("a reading that a wrong clock has dated years ago warns, also if it is not 0") {
+    for (const double shown : {0.01, 3900.}) {
+      Readings readings{{0, shown, 0}};
+      for (int i = 0; i < 100; ++i) readings.push_back({(9000 * kDay) + (i * kHour), 4000. + i, 0});
+      CHECK_FALSE(ask(readings, 9000 * kDay, INT64_MAX).doubts.empty());
+    }
+  }
+
   TEST_CASE("a zero that a wrong clock has dated long ago does not enter a total without a warning") {
     for (const MeterFacts facts :
          {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::lifetime, 5. / kHour}, {MeterKind::net}})
