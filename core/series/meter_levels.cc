@@ -39,15 +39,14 @@ bool MeterSteps::is_plain(size_t i) const {
   const bool drops = !is_net() && rise(i) < 0;
   if (drops ? is_flicker(i) : size <= kFlickerShare * std::abs(value(i - 1))) return true;
   if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
-  if (is_too_fast(i) || follows_old_zero(i) || (drops && 1000 * size > value(i - 1))) return false;
+  if (is_too_fast(i) || follows_old_zero(i) || spans_years(i) || (drops && 1000 * size > value(i - 1))) return false;
   const bool follows_rise = i >= 2 && (!is_step(i - 1) || rise(i - 1) > 0);
   if (!drops && follows_rise && size <= allowance(i) && !spans_a_day(i)) return true;
   // A false value is easily near a small counter's true one. So a step that is large beside the reading must also begin at a
   // reading to which the counter has climbed in an ordinary way.
   const bool is_small = !is_net() && kEstablishedSteps * size > value(i - 1);
   if (is_small && !follows_rise) return false;
-  const double time = drops || ticks(i) > kGapTicksMax ? 0 : ticks(i);
-  const double most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
+  const double time = drops ? 0 : ticks(i), most = is_small && is_step(i - 1) ? std::max(size, rise(i - 1)) : size;
   const double factor = drops ? kJitterSteps : kUsualFactor;
   for (size_t away = 1; away < kNearSteps; ++away)
     if ((i > away && most <= factor * sustained(i - away, time)) || most <= factor * sustained(i + away + 1, time))

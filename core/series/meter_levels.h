@@ -26,8 +26,7 @@ inline constexpr double kEstablishedSteps =
 inline constexpr double kJitterSteps = 0.125;  // a drop of this part of a step is jitter
 inline constexpr double kFlickerShare = 1e-5;  // of the reading: a change in its last digits
 inline constexpr double kDayTicks = 86'400'000.;
-inline constexpr double kCycleTicksMax = 35 * kDayTicks;     // a counter that starts again does so at least monthly
-inline constexpr double kGapTicksMax = 3 * 365 * kDayTicks;  // no meter is read so seldom, so a clock was wrong
+inline constexpr double kCycleTicksMax = 35 * kDayTicks;  // a counter that starts again does so at least monthly
 
 struct MeterRules {
   Kind kind = Kind::real;
@@ -58,7 +57,7 @@ class MeterSteps {
     if (i < 3 || !levels_[i - 1].is_plain || !levels_[i - 2].is_plain) return false;
     const double size = rise(i), last = rise(i - 1);
     return size > 0 && 4 * size <= value(i - 1) && std::max(size, last) <= kUsualFactor * std::min(last, rise(i - 2)) &&
-           !is_too_fast(i);
+           !is_too_fast(i) && !spans_years(i);
   }
 
   double value(size_t i) const { return real_of(rules_.kind, levels_[i].value); }
@@ -83,6 +82,8 @@ class MeterSteps {
   bool is_steep(size_t i) const { return !is_net() && rise(i) > value(i - 1); }
   // Whether so much time has passed that a daily counter has started again.
   bool spans_a_day(size_t i) const { return ticks(i) >= 0.9 * kDayTicks; }
+  // No meter is read so seldom, so a wrong clock has dated one of the two readings.
+  bool spans_years(size_t i) const { return ticks(i) > 3 * 365 * kDayTicks; }
   // A meter that has just started may send 0 with a time of years ago. So long a gap would explain any reading after it.
   bool follows_old_zero(size_t i) const { return value(i - 1) == 0 && ticks(i) > kCycleTicksMax; }
 

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <optional>
+#include <ranges>
 #include <tuple>
 
 #include "core/series/meter_days.h"
@@ -64,6 +65,7 @@ class StepJudge : MeterPace {
         judge_fall(i);
       else
         rise(i) < 0 && !is_net() ? judge_drop(i) : judge_jump(i);
+      if (spans_years(i) && verdicts_[i].doubt == Doubt::none) doubt(i, Doubt::jump, verdicts_[i].amount);
     }
     spread_doubts();
     return std::move(verdicts_);
@@ -164,8 +166,7 @@ class StepJudge : MeterPace {
   bool is_ordinary(size_t i) {
     const double amount = is_fall(i) ? value(i) : std::abs(rise(i));
     if (exceeds_rate(amount, i - 1, i)) return false;
-    const bool leaves_old_zero = leaps_from_zero(i) && follows_old_zero(i), spans_years = ticks(i) > kGapTicksMax;
-    if ((leaves_old_zero && spans_years) || ((leaves_old_zero || spans_years) && !is_usual(i, amount, 0))) {
+    if (leaps_from_zero(i) && follows_old_zero(i) && !is_usual(i, amount, 0)) {
       want_all(i);
       return false;
     }
@@ -451,19 +452,21 @@ class StepJudge : MeterPace {
       doubt(i, Doubt::jump, rise(i));
   }
 
-  // The same if the meter has counted a little since that zero. Several such returns would pass for a counter's usual bursts.
+  // The same if the meter has counted on since that zero. Several such returns would pass for a counter's usual bursts.
   void doubt_late_return(size_t i) {
-    if (is_net() || is_resetting() || rise(i) < std::max(kFarFactor / 2 * pace_at(i), kUsualFactor * value(i - 1)))
-      return;
-    for (size_t fall = i - 1; is_step(fall) && fall + kNearSteps > i; --fall) {
-      if (!is_fall(fall)) continue;
-      const double gain = difference(fall - 1, i);
-      const double reach = pace(fall, i, ticks_between(levels_[fall - 1].last, levels_[i].first));
-      // Among bursts, any burst lands within reach, so only a very close landing is evidence there.
-      const bool stands_out = kUsualFactor * reach < rise(i) || kFarFactor * gain < value(i);
-      if (fall + 1 < i && gain >= 0 && gain < kUsualFactor * reach && stands_out) doubt(i, Doubt::jump, rise(i));
-      return;
-    }
+    if (is_net() || is_resetting() || rise(i) < std::max(kFarFactor / 2 * pace_at(i), value(i - 1))) return;
+    const auto earlier = std::ranges::subrange(open_.begin(), std::ranges::lower_bound(open_, i)) | std::views::reverse;
+    const auto last = std::ranges::find_if(earlier, [&](size_t step) { return !is_mild(step); });
+    if (last == earlier.end() || !is_fall(*last) || *last + 1 == i || !are_in_reach(*last, i)) return;
+    const size_t fall = *last;
+    const double gain = difference(fall - 1, i);
+    const double reach = pace(fall, i, ticks_between(levels_[fall - 1].last, levels_[i].first));
+    // Among bursts, any burst lands within reach, so only a very close landing is evidence there.
+    const bool stands_out = kUsualFactor * reach < rise(i) || kFarFactor * gain < value(i);
+    // The longer ago the fall, the likelier a chance landing. So the leap must then be the fall's size, plus about two steps.
+    const bool undoes_fall = std::abs(rise(fall) + rise(i) - (2 * pace_at(i))) <= pace_at(i);
+    if (gain >= 0 && gain < kUsualFactor * reach && stands_out && (fall + kNearSteps > i || undoes_fall))
+      doubt(i, Doubt::jump, rise(i));
   }
 
   // A rise, or any step of a net meter, that belongs to no excursion. It counts unless it cannot have flowed, and is in doubt if it is unusual.

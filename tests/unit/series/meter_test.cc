@@ -369,20 +369,24 @@ TEST_SUITE("meters") {
   TEST_CASE("a small meter's repeated leaps back to its level do not count without a warning") {
     for (const Time interval : {kHour, kDay})
       for (const int level : {100, 200, 500, 1000})
-        for (const size_t count : {28UZ, 52UZ}) {
+        for (const int run : {4, 5, 6, 18}) {
+          const size_t count = 13 * static_cast<size_t>(run);
           const Readings readings =
-              series_of(interval, count, [=](int i) { return i % 8 < 4 ? level + (5 * i) : 5 * (i % 4); });
+              series_of(interval, count, [=](int i) { return (i / run) % 2 == 0 ? level + (5 * i) : 5 * (i % run); });
           const Answer answer = ask(readings, 0, INT64_MAX);
-          CHECK_MESSAGE((answer.total == 5 * static_cast<double>(count - 1) || !answer.doubts.empty()), level);
+          CHECK_MESSAGE((answer.total == 5 * static_cast<double>(count - 1) || !answer.doubts.empty()),
+                        level << ", " << run);
         }
   }
 
   TEST_CASE("a reading that a wrong clock has dated years ago warns, also if it is not 0") {
-    for (const double shown : {0.01, 3900.}) {
-      Readings readings{{0, shown, 0}};
-      for (int i = 0; i < 100; ++i) readings.push_back({(9000 * kDay) + (i * kHour), 4000. + i, 0});
-      CHECK_FALSE(ask(readings, 9000 * kDay, INT64_MAX).doubts.empty());
-    }
+    for (const double shown : {0.01, 500., 3900.})
+      for (const auto& [interval, step] : {std::pair{kHour, 1.}, {30 * kDay, 300.}, {365 * kDay, 3500.}})
+        for (const int count : {1, 3, 100}) {
+          Readings readings{{0, shown, 0}};
+          for (int i = 0; i < count; ++i) readings.push_back({(9000 * kDay) + (i * interval), 4000 + (i * step), 0});
+          CHECK_FALSE(ask(readings, 9000 * kDay, INT64_MAX).doubts.empty());
+        }
   }
 
   TEST_CASE("a zero that a wrong clock has dated long ago does not enter a total without a warning") {
