@@ -370,12 +370,11 @@ TEST_SUITE("meters") {
     for (const Time interval : {kHour, kDay})
       for (const int level : {100, 200, 500, 1000})
         for (const int run : {4, 5, 6, 18}) {
-          const size_t count = 13 * static_cast<size_t>(run);
+          const int count = 13 * run;
           const Readings readings =
               series_of(interval, count, [=](int i) { return (i / run) % 2 == 0 ? level + (5 * i) : 5 * (i % run); });
           const Answer answer = ask(readings, 0, INT64_MAX);
-          CHECK_MESSAGE((answer.total == 5 * static_cast<double>(count - 1) || !answer.doubts.empty()),
-                        level << ", " << run);
+          CHECK_MESSAGE((answer.total == 5 * (count - 1) || !answer.doubts.empty()), level << ", " << run);
         }
   }
 
