@@ -506,10 +506,11 @@ def rsa_certificate():
 
     with Folder() as folder:
         authority = folder / "authority.pem"
-        authority.write_text(certificate_for("plant"))
+        authority.write_text(certificate_for("plant", "-addext", "keyUsage=critical,keyCertSign"))  # Python requires it of a CA from 3.13 on
         other_key, root = split(authority.read_text())
         key, own = split(subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "-", "-subj", "/CN=press-7", "-CA", authority,
-                                         "-addext", "subjectAltName=DNS:press-7"], capture_output=True, text=True, check=True).stdout)
+                                         "-addext", "subjectAltName=DNS:press-7", "-addext", "basicConstraints=CA:false"],
+                                        capture_output=True, text=True, check=True).stdout)
     with Box({"certificate.pem": own + root + key}) as box:
         box.start().hear("self-test passed")
         connect_with_rsa()
