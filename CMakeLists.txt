@@ -156,7 +156,7 @@ target_link_libraries(http_client_fuzz PRIVATE ringlet_net_client)
 target_link_libraries(csv_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(line_protocol_fuzz PRIVATE ringlet_cli_parts)
 target_link_libraries(text_file_fuzz PRIVATE ringlet_cli_parts)
-ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os net/cql net/admin tests/sim)
+ringlet_executables_of_each(tests/bench/*.cc LINKS core/node core/os core/legacy core/features net/cql net/admin net/mqtt)
 
 enable_testing()
 ringlet_ctest(unit)
