@@ -428,7 +428,7 @@ class StepJudge : MeterPace {
     const bool undoes = is_step(i - 1) && difference(i - 2, i) >= 0 && rise(i - 1) > 1.5 * step;
     const bool is_slight = 10'000 * size <= level;
     if (step == 0 && is_slight && (is_undone || undoes)) return want_all(i);  // the last digits of an idle meter
-    if (is_undone || undoes || (is_slight && is_mild(i))) return doubt(i, Doubt::jump, -size);
+    if (is_undone || undoes || (is_slight && (step == 0 || is_mild(i)))) return doubt(i, Doubt::jump, -size);
     doubt(i, Doubt::left_out, 0);
   }
 
