@@ -130,7 +130,10 @@ int schedule(const BackupWork& work) {
   if (!body) return wrong_usage(body.error().detail);
   const auto print_added = [&work](const Json& json) {
     const auto address = store_address(work.destination, work.store);
-    const Json added = only_entries(json, "schedules", {{"destination", address ? address->url : ""}});
+    const std::string url = address ? address->url : "";
+    Json added = only_entries(json, "schedules", {{"destination", url}});
+    for (const char* job : {"running", "last"})
+      if (added.at(job).is_object() && added.at(job).value("destination", "") != url) added[job] = nullptr;
     print_remote_status(added.at("schedules").empty() ? json : added);
   };
   return call_remote_backups({work.admin, work.store, work.destination, "POST", "/schedule"}, *body, print_added);

@@ -10,6 +10,7 @@ import sys
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from answers import until  # noqa: E402
 from grammar_test import admin, create_table  # noqa: E402
 from suite import BINARY, Folder, Node, done, free_port, refused, ringlet, test  # noqa: E402
 
@@ -85,6 +86,9 @@ def add_prints_its_own() -> None:
             first, second = (admin(node, line.replace("NAME", name).replace("PORT", str(port))) for name, port in ports.items())
             assert "older" in first and "newer" in second and "older " not in second and "older_" not in second and "older:" not in second, second
         assert len(json.loads(admin(node, "alert add third --table k.t --column v --above 1 --json"))["rules"]) == 3
+        until("a scheduled backup has ended", lambda: "last job" in admin(node, "backup schedule list"))
+        third = admin(node, f"backup schedule add --to {folder}/third --every 1d")
+        assert "older" not in third and "newer" not in third, third
 
 
 @test
