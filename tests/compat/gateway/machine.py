@@ -161,7 +161,8 @@ class Gateway:
         request = urllib.request.Request(f"https://{self.host}:{self.http_port}{path}", data)
         if user:
             request.add_header("Authorization", "Basic " + base64.b64encode(f"{user}:{PASSWORD}".encode()).decode())
-        with urllib.request.urlopen(request, timeout=60, context=ssl._create_unverified_context()) as answer:
+        # After a reboot, QEMU sometimes computes a password's hash 100 times slower, with nearly all of its time outside the guest's code.
+        with urllib.request.urlopen(request, timeout=WAIT_SECONDS, context=ssl._create_unverified_context()) as answer:
             return json.load(answer)
 
     def find(self, name):
