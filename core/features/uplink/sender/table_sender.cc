@@ -262,10 +262,13 @@ void TableSender::settle(const UplinkRows& rows) {
   MUST(!is_stopped() && finishing_since_ == kNever);
   table_->settle(rows, is_site_);
   scheduler_.remove(reader_.advance(scheduler_.rows()));
-  if (scheduler_.failed_rows() == 0)
-    failing_ = {};
-  else
+  if (scheduler_.failed_rows() > 0) {
+    if (!failing_ && clock_.now() < lapsed_until_) failing_ = lapsed_;
     failing_.set("rows fail", clock_);
+  } else if (failing_) {
+    lapsed_ = std::exchange(failing_, {});
+    lapsed_until_ = clock_.now() + connection_.retry_pause();
+  }
 }
 
 // --- to the target ------------------------------------------------------------------------------------------------------
@@ -307,6 +310,7 @@ Task<void> TableSender::ask_peers(PlacementRef placement, RowIndexes selection) 
       confirmed.push_back(selection[i]);
   }
   settle(scheduler_.remove(confirmed));
+  if (!confirmed.empty()) lapsed_until_ = {};
   if (const ReplicaStatus own = replica_status();
       have_peers_advanced && own.buffer_age == Duration{} && own.spilled.rows == 0 && !own.is_copying)
     table_->note_progress();  // waiting for a peer that works is no stall
@@ -392,6 +396,7 @@ Task<void> TableSender::finish(UplinkScheduler::Outcome outcome) {
   co_await account_.shared->receipts.add(std::move(receipts), bounds);
   finishing_since_ = kNever;
   if (!is_stopped()) settle(outcome.rows);
+  if (!outcome.rows.empty()) lapsed_until_ = {};
 }
 
 // --- status -------------------------------------------------------------------------------------------------------------
@@ -477,6 +482,8 @@ void TableSender::add_to(UplinkReport& report) const {
         false);
     more.failing_row = partition_text(*row);
     report.add(more);
+  } else if (clock_.now() < lapsed_until_ && !table_->is_idle()) {
+    report.add(about(lapsed_, "the last rows failed, and none has been delivered since", false));
   }
 }
 

@@ -82,6 +82,9 @@ class TableSender {
   SchemaSync schema_;
   RowIndexes selection_;
   UplinkProblem blocked_, failing_, unreadable_;
+  // What failing_ was when its rows left without a fate, for example by expiring. It counts on if the next rows fail by lapsed_until_.
+  UplinkProblem lapsed_;
+  Instant lapsed_until_;
   Instant blocked_until_, poll_at_, segment_at_, backfill_at_;
   Instant deferred_since_ = kNever;   // expected_since() of the deferred rows
   Instant finishing_since_ = kNever;  // arrival of the oldest row that has left the scheduler and has no receipt yet
