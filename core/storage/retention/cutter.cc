@@ -170,6 +170,9 @@ void Cutter::evict(const TableId& table, const Eviction& eviction) {
   const StoreRef store = shard_.find(table);
   if (!store || eviction.bytes == 0) return;
   store->retention.eviction = eviction;
+  for (const auto& file : *store->files)  // a later timestamp finds new rows in what earlier evictions have left
+    if (eviction.bytes == UINT64_MAX && file->statistics().min_timestamp < eviction.keep_from)
+      store->retention.files.at(file->id()).was_evicted = false;
   flusher_.freeze(*store);  // only frozen memtables can be witnesses
   if (!store->frozen.empty()) flusher_.request(*store);
   shard_.job_ended.notify_all();
@@ -403,7 +406,7 @@ Task<Status> Cutter::evict_next(StoreRef store, uint64_t workspace) {
     if (plan.share < 1) rule.rows_removed_max = static_cast<uint64_t>(static_cast<double>(rows) * plan.share) + 1;
     removed = co_await rewrite(store, std::move(plan.files), rule, workspace);
   }
-  store->retention.eviction.reset();
+  if (!removed || !plan.is_partial) store->retention.eviction.reset();
   if (!removed) co_return fail(std::move(removed).error());
   store->counts.rows_evicted += *removed;
   co_return Status{};

@@ -148,13 +148,20 @@ std::vector<FileId> plan_cut(const SliceFiles& files, const SliceContext& contex
 EvictionPlan plan_eviction(const SliceFiles& files, const KeptRange& kept, uint64_t bytes,
                            const SliceContext& context) {
   EvictionPlan plan;
-  uint64_t freed = 0;
+  uint64_t freed = 0, to_write = 0;
+  const SliceFile* first_alone = nullptr;
   for (const SliceFile& file : files) {
     if (!file.is_idle || (kept.contains(file.oldest) && kept.contains(file.newest))) continue;
     plan.files.push_back(file.id);
     if (!file.is_carried) freed += file.bytes;
+    if (kept.contains(file.newest)) {
+      to_write += file.bytes;
+      if (first_alone == nullptr && !file.is_carried) first_alone = &file;
+    }
     if (freed >= bytes) break;
   }
+  if (bytes == UINT64_MAX && first_alone != nullptr && exceeds_two_slices(to_write, context.bounds))
+    return {.files = {first_alone->id}, .is_partial = true};
   if (freed > bytes && exceeds_two_slices(freed - bytes, context.bounds))
     plan.share = static_cast<double>(bytes) / static_cast<double>(freed);
   return plan;

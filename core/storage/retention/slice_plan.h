@@ -54,9 +54,11 @@ std::vector<FileId> plan_cut(const SliceFiles& files, const SliceContext& contex
 
 struct EvictionPlan {
   std::vector<FileId> files;
-  double share = 1;  // of their rows. Less than 1 if the last file is much larger than what has to go
+  double share = 1;         // of their rows. Less than 1 if the last file is much larger than what has to go
+  bool is_partial = false;  // the eviction goes on after this job
 };
-// The oldest files with rows outside `kept`, about `bytes` of them.
+// The oldest files with rows outside `kept`, about `bytes` of them. UINT64_MAX takes all of them. If that leaves more than two slices to write,
+// as the files of a repair do, each is first rewritten alone, so that the last job gets only the rows that were spread over several files.
 EvictionPlan plan_eviction(const SliceFiles& files, const KeptRange& kept, uint64_t bytes, const SliceContext& context);
 
 // Whether the bytes of files[index] can be taken as written at its newest timestamp, without reading it: it is no larger than a slice or

@@ -174,6 +174,26 @@ TEST_CASE("retention: an eviction takes files in the order of arrival, and only 
   CHECK_EQ(plan_eviction(files, {.first = Timestamp{8}}, 250, context).share, 0.25);
 }
 
+TEST_CASE("retention: files that all cover the same time are evicted one by one, and then together") {
+  const SliceContext context{.bounds = {.bytes = 100}, .now = Timestamp{1000}};
+  SliceFiles files;
+  for (uint64_t id = 1; id <= 16; ++id) files.push_back(slice_file(id, 100));
+  const auto plan = [&] { return plan_eviction(files, {.first = Timestamp{35}}, UINT64_MAX, context); };
+  CHECK(
+      (plan().files.size() == 3 && !plan().is_partial));  // in the order of writing, only one leaves anything to write
+
+  for (SliceFile& file : files) {
+    file.oldest = Timestamp{10};
+    file.newest = Timestamp{169};
+  }
+  for (SliceFile& file : files) {
+    CHECK((plan().files == std::vector{file.id} && plan().is_partial));
+    file.is_carried = true;
+    if (file.id.raw > 2) file.oldest = Timestamp{35};  // the first two share an old row
+  }
+  CHECK((plan().files == std::vector{FileId{1}, FileId{2}} && !plan().is_partial));
+}
+
 TEST_CASE("retention: the disk fills at the tables' rates until their limits stop them") {
   Table free, limited;
   set_retention_limits(limited.options, {.max_bytes = 20'000'000});
