@@ -68,6 +68,43 @@ TEST_CASE("sim: after such an outage, max_bytes keeps all of a row that was upda
   });
 }
 
+TEST_CASE(
+    "sim: after such an outage, max_bytes holds if every file has rows of every age, and deleted rows stay away") {
+  on_gateway(1, {}, [](Gateway& g) -> Task<void> {
+    constexpr int kScattered = 440;
+    g.world.clock.set_synchronized(false);
+    co_await g.begin("'max_bytes': '1M'");
+    g.world.clock.jump_wall(seconds(86400));
+    co_await g.cut_power(1, 1);
+    const int64_t first = g.world.clock.wall().raw - 1'000'000;
+    const auto written_at = [first](int64_t n) { return first + (n * 89 % kScattered * 1000); };
+    const auto is_deleted = [](int64_t n) { return n < kScattered && n % 10 == 0; };
+    co_await g.write(kScattered, [&](int n) { return using_timestamp(written_at(n)); });
+    for (int n = 0; n < kScattered; n += 10)
+      co_await g.run("DELETE FROM k.r" + using_timestamp(written_at(n) + 1) +
+                     " WHERE p = " + std::to_string(n % kSensors) + " AND c = " + std::to_string(n));
+    watch_peak(g.world.disk, g.peak);
+    for (int i = 0; i < 200; ++i) {
+      co_await g.write(1);
+      CHECK(std::ranges::none_of(co_await g.readings(), is_deleted));
+    }
+    co_await g.pass(seconds(20));
+    g.check_size();
+
+    const Numbers kept = co_await g.readings();
+    int64_t oldest_kept = INT64_MAX, newest_gone = 0;
+    for (int n = 0; n < g.written; ++n) {
+      const int64_t at = n < kScattered ? written_at(n) : INT64_MAX - 1;
+      if (std::ranges::count(kept, n) > 0)
+        oldest_kept = std::min(oldest_kept, at);
+      else if (!is_deleted(n))
+        newest_gone = std::max(newest_gone, at);
+    }
+    CHECK((newest_gone > 0 && newest_gone < oldest_kept));
+    CHECK(std::ranges::none_of(kept, is_deleted));
+  });
+}
+
 TEST_CASE("sim: retention removes nothing for a clock that jumps ahead and back") {
   on_gateway(1, {}, [](Gateway& g) -> Task<void> {
     g.world.clock.set_synchronized(false);
