@@ -30,7 +30,7 @@ std::string removal_reason(const Table& table, series::Time kept_from) {
 }
 
 Task<std::string> RemovedRows::warning(TableRef table, series::Window times, std::optional<bool> has_own_rows) {
-  const series::Time kept_from = horizons()->of(table->id).raw / 1000;
+  const series::Time kept_from = shards_[home_].horizons.kept_from(table->id).raw / 1000;
   if (!has_horizon(*table) || times.first == INT64_MIN || times.first >= kept_from || times.first > times.last)
     co_return "";
   const RetentionLimits limits = retention_limits(table->options);
@@ -38,7 +38,9 @@ Task<std::string> RemovedRows::warning(TableRef table, series::Window times, std
   const bool is_by_age = limits.max_age_seconds != 0 && kept_from <= aged;
   if (is_by_age && times.first >= aged - kClientLagMillis) co_return "";
   const bool is_by_size = limits.max_bytes != 0 && !is_by_age;
-  if (!has_own_rows && (!is_by_size || limits.is_shared) && !co_await has_lost_rows(table->id)) co_return "";
+  const bool is_evicted = shards_[home_].horizons.evicted_below.contains(table->id);
+  if (!has_own_rows && !is_evicted && (!is_by_size || limits.is_shared) && !co_await has_lost_rows(table->id))
+    co_return "";
   // max_age takes history as a whole, whereas max_bytes may take a part of it.
   if (!is_by_size && times.last < kept_from - kHistoryAgeMillis) {
     if (!has_own_rows) has_own_rows = co_await has_rows(table, times);

@@ -1,7 +1,7 @@
 // RemovedRows: the warning of an aggregate whose range reaches into what retention has removed, for CQL, InfluxQL and reports.
 //
 // Always holds
-//   - a range without a start, or one that begins above the horizon or at max_age, causes no warning and no work
+//   - a range without a start, or one that begins above the horizon and all evictions or at max_age, causes no warning and no work
 //   - max_age raises a horizon even where there are no rows, so this node's copy must show that rows have gone
 // Used on one shard's executor.
 #pragma once
@@ -25,7 +25,7 @@ class RemovedRows {
  public:
   RemovedRows(Shards& shards, ShardId home, const Clock& clock) : shards_(shards), home_(home), clock_(clock) {}
 
-  bool has_horizon(const Table& table) const { return horizons()->of(table.id) != kNoTimestamp; }
+  bool has_horizon(const Table& table) const { return shards_[home_].horizons.kept_from(table.id) != kNoTimestamp; }
   // The times are milliseconds. Empty: there is none. For a limited login, no other series may decide: `has_own_rows` then says whether it is
   // known to have rows at these times, and the horizon is taken to have removed some.
   Task<std::string> warning(TableRef table, series::Window times, std::optional<bool> has_own_rows = {});

@@ -28,6 +28,7 @@ class WarningNode final : influxql::ResultSink {
     require_ok(co_await driver_.start(world_.shards.size()));
     co_await pass();
   }
+  SimClock& clock() { return world_.clock; }
   Task<void> stop() { require_ok(co_await driver_.stop()); }
   Task<void> pass() { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(12)); }
   Task<void> cql(std::string text) { return client_.must(std::move(text)); }
@@ -122,6 +123,29 @@ TEST_CASE("sim: an aggregate warns if its range reaches into what retention has 
       co_await node.restart();
     }
   });
+}
+
+TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted while the clock was not trusted") {
+  for (const uint64_t seed : {1, 2})
+    on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
+      node.clock().set_synchronized(false);
+      co_await node.start(seed == 1 ? " WITH retention = {'max_bytes': '1M'}" : " WITH retention = {'keyspace': true}");
+      co_await node.cql("ALTER KEYSPACE k WITH retention = {'max_bytes': '1M'}");
+      co_await node.write(node.ago(0), 1);
+      node.clock().jump_wall(seconds(86400));
+      co_await node.restart();
+      const int64_t first = node.ago(0);
+      co_await node.write(first, 100);
+      CHECK_FALSE(co_await node.cql_warns("sum(v)", first));
+      co_await node.write(first + 100, 900);
+      co_await node.pass();
+      for (int life = 0; life < 2; ++life) {
+        CHECK(co_await node.cql_warns("sum(v)", first));
+        CHECK(co_await node.influxql_warns("SELECT sum(v) FROM r WHERE time > now() - 1h"));
+        CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(0) - 1000));
+        co_await node.restart();
+      }
+    });
 }
 
 TEST_CASE("sim: an aggregate does not warn of a retention that has removed nothing") {

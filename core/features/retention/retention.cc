@@ -48,6 +48,7 @@ Task<Status> Retention::start() {
   is_started_ = true;
   for (const auto& [table, horizon] : horizons_) parts_.holds.set(table, horizon);
   co_await publish(true);
+  co_await load_evictions();
   for (uint16_t s = 0; s < parts_.shards.count(); ++s) watchers_.spawn(watch(parts_.shards[ShardId{s}]));
   read_clocks();
   looks_.start(PeriodicTask::FirstRun::after_pause);

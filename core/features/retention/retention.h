@@ -13,6 +13,7 @@
 
 #include <functional>
 
+#include "core/catalog/format_version.h"
 #include "core/env/periodic_task.h"
 #include "core/features/retention/retention_hold.h"
 #include "core/features/retention/retention_record.h"
@@ -39,6 +40,7 @@ class Retention final : public NodeService, public HorizonKeeper {
     TimeService& time;
     std::function<RetentionPeers()> peers;
     std::function<bool()> holds_rows_of_others;  // a restore is sending them to their replicas, so sizes say nothing
+    std::function<FormatVersion()> format;
   };
   explicit Retention(Parts parts);
   RetentionHolds& holds() { return parts_.holds; }
@@ -76,6 +78,10 @@ class Retention final : public NodeService, public HorizonKeeper {
   Task<AgeSamples> sample(const Budget& budget, Timestamp now, std::optional<Timestamp> exact_through);
   Task<void> evict(const Budget& budget, Eviction eviction);
   Task<bool> displaces_readings(const Budget& budget, Timestamp oldest, Timestamp keep_from);
+  const HorizonMap& evictions() const { return parts_.shards[ShardId{0}].horizons.evicted_below; }
+  Task<void> load_evictions();
+  Task<void> set_evictions(HorizonMap evicted_below);
+  Task<void> publish_evictions(const HorizonMap& evicted_below);
   void note_disorder(const Budget& budget, Disorder cause);
 
   // horizon_lowering.cc

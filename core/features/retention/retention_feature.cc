@@ -1,6 +1,7 @@
 // Gives Retention the node's clocks and what it needs to know of the ring.
 #include "core/features/retention/retention_feature.h"
 
+#include "core/catalog/catalog.h"
 #include "core/membership/membership.h"
 #include "core/replication/coordinator.h"
 #include "core/replication/replicas.h"
@@ -33,6 +34,7 @@ RetentionFeature::RetentionFeature(Node& node, std::shared_ptr<RetentionHolds> h
                   .holds = *holds_,
                   .time = node.time(),
                   .peers = [&node] { return peers_of(node); },
-                  .holds_rows_of_others = [&node] { return node.ring_snapshots().is_committing(); }}) {}
+                  .holds_rows_of_others = [&node] { return node.ring_snapshots().is_committing(); },
+                  .format = [&node] { return node.catalog().format(); }}) {}
 
 }  // namespace ringlet

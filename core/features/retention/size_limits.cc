@@ -16,6 +16,8 @@ constexpr uint64_t kRoomPercent = 103;
 constexpr size_t kSharedSamplesMax = 8192, kThinnedSamples = 2048;
 constexpr Duration kDisorderShownFor = seconds(86400);
 constexpr size_t kDisordersMax = 16;
+constexpr const char* kEvictionsSetting = "evicted_below";  // encoded as horizons are
+constexpr FormatVersion kEvictionsFormat{5};
 
 Timestamp oldest_kept_write(const AgeSamples& samples) {
   Timestamp oldest{INT64_MAX};
@@ -61,6 +63,12 @@ Task<void> Retention::keep_sizes() {
     }
     (limits.is_shared ? budgets[shared] : budgets.back()).members.push_back({table});
   }
+  HorizonMap unhidden = evictions();
+  std::erase_if(unhidden, [this](const auto& one) {
+    return !schema().table(one.first) || one.second <= parts_.holds.horizon(one.first) ||
+           one.second > parts_.time.now();
+  });
+  co_await set_evictions(std::move(unhidden));
   for (Budget& budget : budgets)
     if (!looks_.is_stopping()) co_await keep_size(budget);
 }
@@ -154,8 +162,42 @@ Task<void> Retention::keep_size(Budget& budget) {
       shard.engine.cutter().evict(member.table->id, {.keep_from = keep_from, .bytes = UINT64_MAX});
     co_return;
   };
-  for (const Budget::Member& member : budget.members) evicted_below_[member.table->id] = keep_from;
+  HorizonMap evicted = evictions();
+  for (const Budget::Member& member : budget.members) {
+    evicted_below_[member.table->id] = keep_from;
+    Timestamp& known = evicted.try_emplace(member.table->id, keep_from).first->second;
+    known = std::max(known, keep_from);
+  }
+  co_await set_evictions(std::move(evicted));
   co_await parts_.shards.visit_all(evict_oldest);
+}
+
+// --- what aggregates need to know of evictions: unlike a horizon, it hides nothing -----------------------------------------
+
+Task<void> Retention::load_evictions() {
+  const auto stored = co_await parts_.local.setting(kEvictionsSetting);
+  if (!stored || !*stored) co_return;
+  ByteReader in(**stored);
+  if (const Result<HorizonMap> evicted = decode_horizons(in)) co_await publish_evictions(*evicted);
+}
+
+// A failure to store them must not stop an eviction, which may be what frees the disk.
+Task<void> Retention::set_evictions(HorizonMap evicted_below) {
+  if (evicted_below == evictions()) co_return;
+  co_await publish_evictions(evicted_below);
+  if (parts_.format() < kEvictionsFormat) co_return;
+  Bytes record;
+  ByteWriter out(record);
+  encode_horizons(evicted_below, out);
+  std::ignore = co_await parts_.local.set_setting(kEvictionsSetting, std::move(record));
+}
+
+Task<void> Retention::publish_evictions(const HorizonMap& evicted_below) {
+  auto set = [&](Shard& shard) -> Task<void> {
+    shard.horizons.evicted_below = evicted_below;
+    co_return;
+  };
+  co_await parts_.shards.visit_all(set);
 }
 
 // Whether removing the writes from `oldest` until `keep_from` takes readings that arrived promptly, and leaves far older ones. A few stray

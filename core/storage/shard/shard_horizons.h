@@ -29,7 +29,13 @@ struct ShardHorizons {
   std::map<TableId, uint64_t> writes_below;                  // statements that arrived here, since the start
   HorizonsRef exchanged = current;                           // the same horizons by horizon_key(), as peers get them
   std::map<Uuid, TableId> reset_keys;                        // of the tables whose last reset this node has carried out
+  HorizonMap evicted_below;  // max_bytes has removed the rows below these, where the horizon could not go
 
+  // The write timestamp from which on this node has kept the table's rows. kNoTimestamp: all of them.
+  Timestamp kept_from(const TableId& table) const {
+    const auto evicted = evicted_below.find(table);
+    return std::max(current->of(table), evicted == evicted_below.end() ? kNoTimestamp : evicted->second);
+  }
   bool awaits_reset(const Table& table) const {
     const uint64_t resets = horizon_reset_of(table).count;
     return resets > 0 && !reset_keys.contains(horizon_key(table.id, resets));
