@@ -17,10 +17,11 @@ double MeterSteps::allowance(size_t i) const {
   return is_resetting() || is_lifetime_rise ? rules_.facts.max_rate * ticks(i) * (1 + kFlickerShare) : 0;
 }
 
-// The rounding of a float, or last digits that go back and forth.
+// The rounding of a float beside a rise, or last digits that go back and forth.
 bool MeterSteps::is_flicker(size_t i) const {
   const double size = -rise(i), level = std::abs(value(i - 1));
-  if (rules_.kind == Kind::real && size <= 0x1p-22 * level) return true;
+  const bool is_beside_rise = (is_step(i - 1) && rise(i - 1) > 0) || (is_step(i + 1) && rise(i + 1) > 0);
+  if (rules_.kind == Kind::real && size <= 0x1p-22 * level && is_beside_rise) return true;
   return size <= kFlickerShare * level &&
          ((is_step(i - 1) && difference(i - 2, i) == 0) || (is_step(i + 1) && difference(i - 1, i + 1) == 0));
 }
@@ -35,11 +36,12 @@ double MeterSteps::sustained(size_t i, double time) const {
 
 bool MeterSteps::is_plain(size_t i) const {
   if (levels_[i].is_plain) return true;
+  if (spans_years(i)) return false;
   const double size = std::abs(rise(i));
   const bool drops = !is_net() && rise(i) < 0;
   if (drops ? is_flicker(i) : size <= kFlickerShare * std::abs(value(i - 1))) return true;
   if (is_fall(i) || (!is_net() && 4 * rise(i) > value(i - 1))) return false;  // garbage takes such steps all the time
-  if (is_too_fast(i) || follows_old_zero(i) || spans_years(i) || (drops && 1000 * size > value(i - 1))) return false;
+  if (is_too_fast(i) || follows_old_zero(i) || (drops && 1000 * size > value(i - 1))) return false;
   const bool follows_rise = i >= 2 && (!is_step(i - 1) || rise(i - 1) > 0);
   if (!drops && follows_rise && size <= allowance(i) && !spans_a_day(i)) return true;
   // A false value is easily near a small counter's true one. So a step that is large beside the reading must also begin at a

@@ -65,7 +65,6 @@ class StepJudge : MeterPace {
         judge_fall(i);
       else
         rise(i) < 0 && !is_net() ? judge_drop(i) : judge_jump(i);
-      if (spans_years(i) && verdicts_[i].doubt == Doubt::none) doubt(i, Doubt::jump, verdicts_[i].amount);
     }
     spread_doubts();
     return std::move(verdicts_);
@@ -538,6 +537,8 @@ class StepJudge : MeterPace {
     std::vector<size_t> sources;
     for (const size_t i : open_) {
       Verdict& verdict = verdicts_[i];
+      if (spans_years(i) && (verdict.doubt == Doubt::none || verdict.doubt == Doubt::shifted))
+        doubt(i, Doubt::jump, verdict.amount);
       if (verdict.doubt == Doubt::none && is_noise(i)) doubt(i, Doubt::noise, verdict.amount);
       if (verdict.doubt != Doubt::none && verdict.doubt != Doubt::shifted) sources.push_back(i);
     }

@@ -148,6 +148,22 @@ TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted while the 
     });
 }
 
+TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted by arrival, also after a restart") {
+  for (const uint64_t seed : {1, 2})
+    on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
+      co_await node.start(" WITH retention = {'max_bytes': '1M'}");
+      const int64_t first = node.ago(1);
+      for (int i = 0; i < 10; ++i)  // one timestamp, or many in the future
+        co_await node.write(first + (100 * i), 100, seed == 1 ? first : node.ago(-30));
+      co_await node.pass();
+      for (int life = 0; life < 2; ++life) {
+        CHECK(co_await node.cql_warns("sum(v)", first));
+        CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(0) - 1000));
+        co_await node.restart();
+      }
+    });
+}
+
 TEST_CASE("sim: an aggregate does not warn of a retention that has removed nothing") {
   on_warning_node(2, [](WarningNode& node) -> Task<void> {
     co_await node.start(" WITH retention = {'max_age': '30d', 'max_bytes': '1G'}");

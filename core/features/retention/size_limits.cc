@@ -239,6 +239,9 @@ std::vector<std::string> Retention::out_of_order(Disorder cause) const {
 
 Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
   note_disorder(budget, Disorder::timestamps);
+  HorizonMap evicted = evictions();  // the rows' timestamps say nothing of their age, so any until now may go
+  for (const Budget::Member& member : budget.members) evicted[member.table->id] = parts_.time.now();
+  co_await set_evictions(std::move(evicted));
   const Table& first = *budget.members.front().table;
   if (Instant& next = warned_of_eviction_[first.id]; next <= parts_.env.clock.now()) {
     next = parts_.env.clock.now() + kEvictionWarningEvery;

@@ -363,6 +363,9 @@ TEST_SUITE("meters") {
     for (const Readings& readings : {hourly({5000, 4999.9}), hourly({500000, 499990}), hourly({5000, 4999.9, 4999.8}),
                                      hourly({5000, 0, 4999}), hourly({50000, 0, 49990}), hourly({5000, 9000, 4999.9})})
       CHECK_MESSAGE(doubted(readings), readings.front().shown << " to " << readings.back().shown);
+    for (const double level : {5000., 123456.78, 1e7})
+      for (const int count : {2, 30, 1000})
+        CHECK(doubted(series_of(kHour, count, [=](int i) { return level * (1 - (i * 1e-7)); })));
     CHECK_FALSE(doubted(hourly({5000, 4999.99, 5000, 4999.99, 5000})));  // the last digit of an idle meter
   }
 
@@ -385,6 +388,17 @@ TEST_SUITE("meters") {
           Readings readings{{0, shown, 0}};
           for (int i = 0; i < count; ++i) readings.push_back({(9000 * kDay) + (i * interval), 4000 + (i * step), 0});
           CHECK_FALSE(ask(readings, 9000 * kDay, INT64_MAX).doubts.empty());
+        }
+  }
+
+  TEST_CASE("a gap of years warns wherever it lies in a glitch, and however small the rise is") {
+    for (const MeterFacts facts : {MeterFacts{}, {MeterKind::lifetime}, {MeterKind::lifetime, 5. / kHour}})
+      for (const Readings& shown : {hourly({4000, 4001, 0, 5000, 5001}), hourly({5000, 5001, 0, 5002, 5003}),
+                                    hourly({5e6, 5e6 + 1, 5e6 + 2, 5e6 + 3, 5e6 + 4})})
+        for (size_t after = 1; after < shown.size(); ++after) {
+          Readings readings = shown;
+          for (size_t i = after; i < readings.size(); ++i) readings[i].time += 9000 * kDay;
+          CHECK_MESSAGE(doubted(readings, facts), shown.back().shown << ", gap before reading " << after);
         }
   }
 
