@@ -183,7 +183,7 @@ TEST_SUITE("upgrade_sim") {
       "sim: a ring of mixed releases loses nothing while nodes are upgraded, taken back and finalized under power "
       "cuts") {
     std::map<FormatVersion, int> downgrades;
-    for (const uint64_t seed : seeds(10)) {
+    for (const uint64_t seed : seeds(24)) {
       const FormatVersion old = kOldReleases[seed / 2 % std::size(kOldReleases)];
       run_cluster(seed, {.shards = 1 + seed % 2},
                   [&](SimCluster& cluster) { return mixed_ring_under_faults(cluster, old, seed, &downgrades[old]); });
