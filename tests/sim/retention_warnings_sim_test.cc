@@ -153,7 +153,7 @@ TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted by arrival
     on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
       co_await node.start(" WITH retention = {'max_bytes': '1M'}");
       const int64_t first = node.ago(1);
-      for (int i = 0; i < 10; ++i)  // one timestamp, or many in the future
+      for (int64_t i = 0; i < 10; ++i)  // one timestamp, or many in the future
         co_await node.write(first + (100 * i), 100, seed == 1 ? first : node.ago(-30));
       co_await node.pass();
       for (int life = 0; life < 2; ++life) {
