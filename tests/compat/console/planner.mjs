@@ -105,7 +105,7 @@ test("A total adds each series' latest value once, names silent ones, and is not
     await page.locator(".tile").first().getByText("Silent for").waitFor();
     await page.locator(".tile").nth(2).getByText("total of each").waitFor();
     await page.goto(address("avg", "customer"));
-    await page.getByText("Loading…").waitFor({ state: "hidden" });
+    await page.getByText("Loading…").filter({ visible: true }).first().waitFor({ state: "hidden" });
     await press(page, "Pin to Overview");
     await page.getByLabel("Label").fill("Alle Dächer");
     await page.getByLabel("Show").selectOption("A total of the latest values for each customer");
