@@ -4,6 +4,7 @@
 #include "core/features/health/health_monitor.h"
 #include "core/features/influxql/run.h"
 #include "core/features/ingest/service/ingest.h"
+#include "core/membership/version_gate.h"
 #include "tests/sim/cql_client.h"
 
 namespace ringlet::sim {
@@ -29,6 +30,20 @@ class WarningNode final : influxql::ResultSink {
     co_await pass();
   }
   SimClock& clock() { return world_.clock; }
+  void install(FormatVersion release) { driver_.options().versions.supported = release; }
+  Task<void> finalize() { REQUIRE(co_await driver_.node().version_gate().finalize()); }
+  Task<bool> stores_evictions() {
+    const auto stored = co_await driver_.node().local().setting("evicted_below");
+    co_return stored && stored->has_value();
+  }
+  // Returns the time of the first reading.
+  Task<int64_t> start_and_evict() {
+    co_await start(" WITH retention = {'max_bytes': '1M'}");
+    const int64_t first = ago(1);
+    co_await write(first, 1000, first);
+    co_await pass();
+    co_return first;
+  }
   Task<void> stop() { require_ok(co_await driver_.stop()); }
   Task<void> pass() { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(12)); }
   Task<void> cql(std::string text) { return client_.must(std::move(text)); }
@@ -162,6 +177,40 @@ TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted by arrival
         co_await node.restart();
       }
     });
+}
+
+TEST_CASE("sim: the warning of an eviction outlasts a clock that is unset or set back") {
+  for (const uint64_t seed : {1, 2})
+    on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
+      const int64_t first = co_await node.start_and_evict();
+      const Timestamp right = node.clock().wall();
+      node.clock().set_synchronized(seed == 2);
+      node.clock().set_wall(seed == 1 ? Timestamp{0} : Timestamp{right.raw - 3'600'000'000});
+      co_await node.restart();
+      CHECK(co_await node.cql_warns("sum(v)", first));
+      if (seed == 2) CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(0)));
+      node.clock().set_wall(Timestamp{right.raw + 60'000'000});
+      node.clock().set_synchronized(true);
+      co_await node.restart();
+      CHECK(co_await node.cql_warns("sum(v)", first));
+    });
+}
+
+TEST_CASE("sim: an eviction is stored only from format version 5 on, also if it came before the finalize") {
+  on_warning_node(1, [](WarningNode& node) -> Task<void> {
+    node.install(FormatVersion{4});
+    const int64_t first = co_await node.start_and_evict();
+    node.install(kNewestFormat);
+    co_await node.restart();
+    co_await node.write(first + 1000, 200, first);
+    co_await node.pass();
+    CHECK(co_await node.cql_warns("sum(v)", first));
+    CHECK_FALSE(co_await node.stores_evictions());
+    co_await node.finalize();
+    co_await node.pass();
+    co_await node.restart();
+    CHECK(co_await node.cql_warns("sum(v)", first));
+  });
 }
 
 TEST_CASE("sim: an aggregate does not warn of a retention that has removed nothing") {

@@ -138,7 +138,7 @@ Task<Status> Retention::commit_lowering(const Table& table, Timestamp from) {
   co_await parts_.shards.visit_all(to_engine);
   co_await publish(true);
   HorizonMap evicted = evictions();
-  evicted.erase(table.id);
+  if (is_reset) evicted.erase(table.id);  // only a restore brings rows back
   co_await set_evictions(std::move(evicted));
   co_return Status{};
 }

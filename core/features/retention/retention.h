@@ -111,7 +111,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   Instant lower_again_at_{};  // after a failure
   std::string lowering_trouble_;
   TaskGroup watchers_;
-  bool is_started_ = false, lacks_schema_ = false, is_committing_lowering_ = false;
+  bool is_started_ = false, lacks_schema_ = false, is_committing_lowering_ = false, has_unstored_evictions_ = false;
 };
 
 }  // namespace ringlet

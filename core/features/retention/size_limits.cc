@@ -65,9 +65,10 @@ Task<void> Retention::keep_sizes() {
   }
   HorizonMap unhidden = evictions();
   std::erase_if(unhidden, [this](const auto& one) {
-    return !schema().table(one.first) || one.second <= parts_.holds.horizon(one.first) ||
-           one.second > parts_.time.now();
+    return !schema().table(one.first) || one.second <= parts_.holds.horizon(one.first);
   });
+  if (parts_.time.is_trusted())  // a clock that was ahead must not leave a warning for rows that are yet to come
+    for (auto& [table, below] : unhidden) below = std::min(below, parts_.time.now());
   co_await set_evictions(std::move(unhidden));
   for (Budget& budget : budgets)
     if (!looks_.is_stopping()) co_await keep_size(budget);
@@ -181,15 +182,17 @@ Task<void> Retention::load_evictions() {
   if (const Result<HorizonMap> evicted = decode_horizons(in)) co_await publish_evictions(*evicted);
 }
 
-// A failure to store them must not stop an eviction, which may be what frees the disk.
+// A failure to store them must not stop an eviction, which may be what frees the disk. The next look tries again.
 Task<void> Retention::set_evictions(HorizonMap evicted_below) {
-  if (evicted_below == evictions()) co_return;
-  co_await publish_evictions(evicted_below);
-  if (parts_.format() < kEvictionsFormat) co_return;
+  if (evicted_below != evictions()) {
+    has_unstored_evictions_ = true;
+    co_await publish_evictions(evicted_below);
+  }
+  if (parts_.format() < kEvictionsFormat || !std::exchange(has_unstored_evictions_, false)) co_return;
   Bytes record;
   ByteWriter out(record);
-  encode_horizons(evicted_below, out);
-  std::ignore = co_await parts_.local.set_setting(kEvictionsSetting, std::move(record));
+  encode_horizons(evictions(), out);
+  if (!co_await parts_.local.set_setting(kEvictionsSetting, std::move(record))) has_unstored_evictions_ = true;
 }
 
 Task<void> Retention::publish_evictions(const HorizonMap& evicted_below) {
@@ -240,7 +243,8 @@ std::vector<std::string> Retention::out_of_order(Disorder cause) const {
 Task<void> Retention::evict(const Budget& budget, Eviction eviction) {
   note_disorder(budget, Disorder::timestamps);
   HorizonMap evicted = evictions();  // the rows' timestamps say nothing of their age, so any until now may go
-  for (const Budget::Member& member : budget.members) evicted[member.table->id] = parts_.time.now();
+  for (const Budget::Member& member : budget.members)
+    evicted[member.table->id] = std::max(evicted[member.table->id], parts_.time.now());
   co_await set_evictions(std::move(evicted));
   const Table& first = *budget.members.front().table;
   if (Instant& next = warned_of_eviction_[first.id]; next <= parts_.env.clock.now()) {
