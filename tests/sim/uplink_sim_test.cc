@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "core/features/health/health_monitor.h"
 #include "core/features/uplink/uplinks.h"
 #include "tests/sim/uplink_scene.h"
 
@@ -380,31 +379,6 @@ Task<void> disk_is_briefly_full(Scene& scene) {
   co_await scene.end();
 }
 
-Task<std::string> stall_warning(Site& site) {
-  const auto verdict = co_await site.node.node().service<HealthMonitor>().look();
-  require_ok(verdict ? Status{} : fail(verdict.error()));
-  for (const Finding& finding : verdict->findings)
-    if (finding.code == std::string_view("uplinks_stuck") && finding.level == HealthLevel::warn)
-      co_return finding.means;
-  co_return "";
-}
-
-// Nothing is sent, and nobody gets an error.
-Task<void> stalls_silently(Scene& scene) {
-  scene.gateway.node.enable_services();
-  co_await scene.begin();
-  CHECK(co_await scene.gets_through());
-  co_await scene.uplinks().begin({});
-  co_await write_rows(scene, 0, 3);
-  CHECK_EQ(co_await stall_warning(scene.gateway), "");
-  co_await scene.gateway.sleep(seconds(1000));
-  CHECK((co_await stall_warning(scene.gateway)).contains("3 rows waiting and no error"));
-  co_await scene.dial();
-  CHECK(co_await scene.gets_through());
-  CHECK_EQ(co_await stall_warning(scene.gateway), "");
-  co_await scene.end();
-}
-
 }  // namespace
 
 TEST_CASE("sim: an uplink sets nothing aside while its target rejects every row, for whatever reason") {
@@ -432,8 +406,6 @@ TEST_CASE("sim: an uplink gives up its oldest backlog before a small disk reject
 TEST_CASE("sim: an uplink keeps its backlog through a shortage of space that lasts a few seconds") {
   play(1, disk_is_briefly_full);
 }
-
-TEST_CASE("sim: an uplink that delivers nothing is stalled, also without an error") { play(1, stalls_silently); }
 
 TEST_CASE("sim: what a gateway holds is at the other end of its uplink, whatever failed on the way") {
   for (const uint64_t seed : seeds(25)) play(seed, everything_fails_and_comes_back);

@@ -13,6 +13,7 @@
 //   seconds, other month, other bytes and resend ID. It is written only if one of them is set.
 //   Flag bit 4 of a range says that it is history. Releases before 0.4.0 ignore it.
 //   Version 7 has the vint number of unsent deletions after the resend ID. It is written only if there are any.
+//   Version 8 has the vint seconds of a stall after that number. It is written only during a stall.
 // Catalog entry, version 1: u8 version, one uplink as in the settings, u64 id (big-endian), certificate, key, vint consistency, u8 1 if
 //   the keep bytes are explicit, vint copies, and for each table vint key names x name.
 //   Version 2 appends: u8 flags (bit 0 adds columns, bit 1 append only). It is written only if a flag is set.
@@ -57,6 +58,7 @@ namespace {
 
 constexpr uint8_t kVersion = 1, kProgressVersion = 2, kRingProgressVersion = 3, kBackfillProgressVersion = 4;
 constexpr uint8_t kRemovalsProgressVersion = 5, kFleetProgressVersion = 6, kUrlProgressVersion = 7;
+constexpr uint8_t kStallProgressVersion = 8;
 constexpr uint8_t kEntryWithFlagsVersion = 2, kFleetEntryVersion = 3, kUrlEntryVersion = 4, kResponseEntryVersion = 5;
 constexpr size_t kNameBytesMax = 48;
 
@@ -96,7 +98,7 @@ void entry_fields(Fields& f, UplinkSettings& s) {
 }
 
 void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
-  const uint8_t version = f.version(written, kVersion, kUrlProgressVersion);
+  const uint8_t version = f.version(written, kVersion, kStallProgressVersion);
   f(p.shard_count, p.cursors, p.losses, p.refused_rows);
   if (version < kProgressVersion) return;
   f(p.waited_seconds);
@@ -119,6 +121,7 @@ void progress_fields(Fields& f, UplinkProgress& p, uint8_t written) {
   if (version < kFleetProgressVersion) return;
   f(p.meter.month, p.meter.bytes, p.meter.seconds, p.meter.other_month, p.meter.other_bytes, p.resend_id);
   if (version >= kUrlProgressVersion) f(p.unsent_deletions);
+  if (version >= kStallProgressVersion) f(p.stalled_seconds);
   f.until_end(p.serials);
 }
 
@@ -256,6 +259,7 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   std::vector<UplinkProgress> all(shards);
   if (left.empty()) return all;
   std::map<std::string, LogPosition> least = left.front().cursors;
+  const uint64_t stalled_seconds = std::ranges::max(left, {}, &UplinkProgress::stalled_seconds).stalled_seconds;
   for (size_t s = 0; s < left.size(); ++s) {
     // The shards store their records one by one, and the first record says how many there are. So a power cut between them loses nothing
     // only if each keeps its own, and the first takes those of the shards that are gone.
@@ -284,6 +288,7 @@ std::vector<UplinkProgress> spread_progress(std::vector<UplinkProgress> left, ui
   }
   for (UplinkProgress& one : all) {
     one.cursors = least;
+    one.stalled_seconds = stalled_seconds;  // any shard may have the failing rows now
     for (const auto& [table, of_all] : doubts) {
       BackfillRecord& ranges = one.ranges.try_emplace(table, of_all).first->second;
       add_doubts(of_all, ranges);
@@ -344,6 +349,7 @@ Bytes encode_progress(const UplinkProgress& progress, FormatVersion format) {
   for (const auto& [table, ranges] : progress.ranges) is_of_fleet |= !ranges.sent.empty();
   uint8_t newest = is_of_fleet ? kFleetProgressVersion : kRemovalsProgressVersion;
   if (progress.unsent_deletions > 0 && format >= kUrlUplinksFormat) newest = kUrlProgressVersion;
+  if (progress.stalled_seconds > 0 && format >= kStoredStallFormat) newest = kStallProgressVersion;
   const uint8_t ring_version = format < kBackfillFormat ? kRingProgressVersion : newest;
   const uint8_t version = format < kRingUplinksFormat ? kProgressVersion : ring_version;
   return encode_record(progress, [version](Fields& f, UplinkProgress& p) { progress_fields(f, p, version); });

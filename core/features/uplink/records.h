@@ -17,6 +17,7 @@ inline constexpr FormatVersion kRingUplinksFormat{2};
 inline constexpr FormatVersion kBackfillFormat{3};
 inline constexpr FormatVersion kUrlUplinksFormat{4};
 inline constexpr FormatVersion kResponseOptionsFormat{5};
+inline constexpr FormatVersion kStoredStallFormat{5};
 inline constexpr uint64_t kUplinkGatherSecondsMax = 60;
 inline constexpr size_t kUplinkTablesMax = 64;
 inline constexpr uint64_t kUplinkKeepBytes = uint64_t{1} << 30;
@@ -174,6 +175,8 @@ struct UplinkProgress {
   std::vector<HubSerial> serials = {};  // since then
   // Stored from format version 4 on.
   uint64_t unsent_deletions = 0;
+  // Stored from format version 5 on.
+  uint64_t stalled_seconds = 0;  // backlog/stall_history.h
   friend bool operator==(const UplinkProgress&, const UplinkProgress&) = default;
 };
 

@@ -13,6 +13,7 @@
 #include "core/env/periodic_task.h"
 #include "core/features/uplink/backlog/debt.h"
 #include "core/features/uplink/backlog/segment_file.h"
+#include "core/features/uplink/backlog/stall_history.h"
 #include "core/features/uplink/receipts.h"
 #include "core/features/uplink/report.h"
 #include "core/features/uplink/site_progress.h"
@@ -107,6 +108,7 @@ class UplinkAccount {
   PeriodicTask maintenance;
   std::function<void()> on_work;
   Instant started_at = kNever;
+  StallHistory stall{progress.stalled_seconds};
 
  private:
   void advance_month();

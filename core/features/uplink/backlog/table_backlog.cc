@@ -184,6 +184,7 @@ void TableBacklog::settle(const UplinkRows& rows, bool keeps_history) {
     }
   }
   settled_ += rows.size();
+  account_.stall.note_settled_rows(account_.now());
   note_progress();
   if (std::ranges::any_of(queue.segments(), [](const auto& one) { return one.second.is_unneeded(); }))
     account_.maintenance.wake();

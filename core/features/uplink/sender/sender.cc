@@ -70,7 +70,8 @@ Task<void> UplinkSender::run() {
       for (const auto& table : tables_) table->end_interval();
     }
     const Instant due = co_await serve_all();
-    const Instant report_at = co_await report_progress(), next = std::min({due, report_at, interval_end_});
+    const Instant report_at = co_await report_progress();
+    const Instant next = std::min({due, report_at, store_stall(), interval_end_});
     connection_.count_wire_bytes();
     if (is_woken_ || next <= account_.now())
       co_await Executor::current()->yield();
@@ -152,6 +153,22 @@ Task<Instant> UplinkSender::report_progress() {
     survey.is_stalled |= table->is_blocked();
   }
   co_return co_await progress_.report(survey);
+}
+
+// Returns when to call again. A stall that is not stored yet needs no timer, because the retries make the loop turn.
+Instant UplinkSender::store_stall() {
+  constexpr Duration kLookEvery = seconds(30);
+  if (connection_.is_stopped() || account_.here.catalog.format() < kStoredStallFormat) return kNever;
+  uint64_t& stored = account_.progress.stalled_seconds;
+  if (const Instant now = account_.now(); now >= stall_look_at_) {
+    stall_look_at_ = now + kLookEvery;
+    UplinkReport report = backlog_->report();
+    add_to(report);
+    account_.stall.add_to(report, account_.settings->paused, now);
+    const uint64_t wanted = stall_to_store(stored, account_.settings->paused ? 0 : report.stalled_seconds);
+    if (std::exchange(stored, wanted) != wanted) account_.checkpoint_by(now);
+  }
+  return stored > 0 || account_.stall.is_carrying() ? stall_look_at_ : kNever;
 }
 
 void UplinkSender::add_to(UplinkReport& report) const {

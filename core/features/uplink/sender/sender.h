@@ -36,6 +36,7 @@ class UplinkSender {
   Task<Instant> serve_all();
   Task<Instant> gather(UplinkRequest& shared, UplinkRequest& separate);
   Task<Instant> report_progress();
+  Instant store_stall();
   Task<Instant> serve(TableSender& table);
 
   const std::shared_ptr<UplinkBacklog> backlog_;
@@ -46,7 +47,7 @@ class UplinkSender {
   const TableSender* reading_ = nullptr;  // the last one that opened a segment
   uint64_t tables_version_ = 0;
   size_t turn_ = 0;
-  Instant interval_end_, last_interval_end_;
+  Instant interval_end_, last_interval_end_, stall_look_at_;
   bool is_woken_ = false;
   Event woken_;
 };

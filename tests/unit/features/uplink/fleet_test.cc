@@ -54,6 +54,15 @@ TEST_SUITE("uplink options for fleets") {
     CHECK(decode_uplink_answer(encode_uplink_answer(answer)).value() == answer);
   }
 
+  TEST_CASE("a stall is stored from format version 5 on, and outlasts another number of shards") {
+    const UplinkProgress progress{.serials = {{1, 2}}, .stalled_seconds = 70};
+    const Bytes stored = encode_progress(progress, kStoredStallFormat);
+    CHECK_EQ(to_hex(stored), "08" + to_hex(encode_progress({}, kUrlUplinksFormat)).substr(2) + "00000000000000460102");
+    CHECK(decode_progress(stored).value() == progress);
+    CHECK_EQ(encode_progress({.stalled_seconds = 70}, kUrlUplinksFormat), encode_progress({}, kUrlUplinksFormat));
+    for (const UplinkProgress& heir : spread_progress({{}, progress}, 3)) CHECK_EQ(heir.stalled_seconds, 70);
+  }
+
   TEST_CASE("a peer's report has the month's bytes") {
     const UplinkAnswer answer{.report = {.month_bytes = 9, .is_over_budget = true}};
     CHECK(to_hex(encode_uplink_answer(answer)).ends_with("0d00000900"));
