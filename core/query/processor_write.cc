@@ -44,7 +44,7 @@ Result<WriteAdmission::Admitted> admit_each(WriteAdmission& admission, const Wri
     write.partitions = std::span(&partition.token, 1);
     write.key = partition.key;
     TRY(const auto one, admission.admit(author, write));
-    all = {all.is_disk_filling || one.is_disk_filling, one.is_below_horizon};
+    all = {all.is_disk_filling || one.is_disk_filling, one.is_below_horizon, one.may_predate_eviction};
   }
   return all;
 }
@@ -54,7 +54,7 @@ Result<WriteAdmission::Admitted> admit_each(WriteAdmission& admission, const Wri
 // `horizon` is the highest of the request's tables, to which the node may have raised the timestamp. Each warning is given once.
 Status Processor::admit(const ModifyRequest& request, const WriteAdmission::Author& author, Timestamp horizon,
                         std::vector<std::string>& warnings) {
-  bool is_disk_filling = false, is_below_horizon = false;
+  bool is_disk_filling = false, is_below_horizon = false, may_predate_eviction = false;
   std::vector<Token> tokens;
   for (const cql::BoundModify& write : request.writes) {
     const Table& table = *write.plan->table();
@@ -66,7 +66,11 @@ Status Processor::admit(const ModifyRequest& request, const WriteAdmission::Auth
                                              : services_.admission.admit(author, whole));
     TRY_STATUS(check_retention(*write.plan));
     is_disk_filling |= admitted.is_disk_filling;
-    if (!admitted.is_below_horizon) continue;
+    if (!admitted.is_below_horizon) {
+      if (admitted.may_predate_eviction && !std::exchange(may_predate_eviction, true))
+        warnings.push_back(evicted_rows_warning(table, write.timestamp));
+      continue;
+    }
     ++home().horizons.writes_below[table.id];
     if (!std::exchange(is_below_horizon, true))
       warnings.push_back(below_horizon_warning(table, write.timestamp, home().horizons.current->of(table.id)));

@@ -86,4 +86,11 @@ std::string below_horizon_warning(const Table& table, Timestamp at, Timestamp ho
          "check the clocks of the writer and the node";
 }
 
+std::string evicted_rows_warning(const Table& table, Timestamp at) {
+  return "The write was stored, but max_bytes has evicted rows of " + table.keyspace + "." + table.name +
+         " that may have been newer than its timestamp " + std::to_string(at.raw) +
+         ", so it may bring back a value that was deleted or overwritten. Write with the present time, or raise "
+         "max_bytes";
+}
+
 }  // namespace ringlet

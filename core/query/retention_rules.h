@@ -1,4 +1,4 @@
-// What retention forbids in statements, and the warning for a write below a table's horizon.
+// What retention forbids in statements, and the warnings for a write that is older than what it has removed.
 #pragma once
 
 #include <string>
@@ -31,5 +31,6 @@ std::string spelled_max_age(const RetentionChange& change);  // a sentence; empt
 Status check_retention(const cql::ModifyPlan& plan);
 
 std::string below_horizon_warning(const Table& table, Timestamp at, Timestamp horizon);
+std::string evicted_rows_warning(const Table& table, Timestamp at);
 
 }  // namespace ringlet

@@ -32,7 +32,8 @@ Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, con
   const auto is_ahead_of = [&write](Timestamp time) {
     return write.at.raw > time.raw + FutureDataHint::kAheadMicrosMin;
   };
-  if (is_ahead_of(shard_.stamps.newest()) && is_ahead_of(env_.clock.wall())) [[unlikely]]
+  const bool is_from_future = is_ahead_of(shard_.stamps.newest()) && is_ahead_of(env_.clock.wall());
+  if (is_from_future) [[unlikely]]
     coordinator_.shards().future_data.note_here(env_.clock.now());
   Admitted admitted;
   if (author.guardrails != nullptr) [[unlikely]] {
@@ -41,6 +42,12 @@ Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, con
     admitted.is_disk_filling = !warnings.empty();
   }
   admitted.is_below_horizon = write.at < shard_.horizons.current->of(write.table.id);
+  const HorizonMap& evictions = shard_.horizons.evicted_below;
+  if (const auto evicted = evictions.find(write.table.id); evicted != evictions.end()) [[unlikely]] {
+    // By a wall clock that is set to before the eviction, the node's own timestamps look old and correct ones look ahead.
+    const bool is_older = write.at < evicted->second, is_clock_behind = env_.clock.wall() < evicted->second;
+    admitted.may_predate_eviction = is_clock_behind ? is_older && is_from_future : is_older || is_from_future;
+  }
   return admitted;
 }
 

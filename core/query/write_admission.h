@@ -38,7 +38,8 @@ class WriteAdmission {
   // What the author should be warned of.
   struct Admitted {
     bool is_disk_filling = false, is_below_horizon = false;
-    bool is_plain() const { return !is_disk_filling && !is_below_horizon; }
+    bool may_predate_eviction = false;  // of a row that would have overridden the write
+    bool is_plain() const { return !is_disk_filling && !is_below_horizon && !may_predate_eviction; }
   };
 
   WriteAdmission(Env& env, const NodeInfo& node, Shard& shard, Coordinator& coordinator)

@@ -74,6 +74,16 @@ class WarningNode final : influxql::ResultSink {
     REQUIRE(answer);
     co_return std::ranges::any_of(answer->warnings, tells_of_retention);
   }
+  // The warnings of a write to one row. 0: it is written now.
+  Task<std::string> warnings_of(std::string verb, int64_t written_ms = 0) {
+    const std::string stamp = written_ms == 0 ? "" : " USING TIMESTAMP " + std::to_string(written_ms * 1000);
+    const auto answer = co_await client_.run(verb + " k.r" + stamp + (verb == "UPDATE" ? " SET v = 7" : "") +
+                                             " WHERE s = 9 AND time = 0");
+    REQUIRE(answer);
+    std::string all;
+    for (const std::string& warning : answer->warnings) all += warning;
+    co_return all;
+  }
   Task<bool> influxql_warns(const char* text) {
     MemoryBudget memory(64 << 20);
     std::string warnings;
@@ -179,6 +189,24 @@ TEST_CASE("sim: an aggregate warns of rows that max_bytes has evicted by arrival
     });
 }
 
+TEST_CASE("sim: a late write is warned that the deletion of its row may have been evicted") {
+  for (const uint64_t seed : {1, 2})
+    on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
+      co_await node.start(" WITH retention = {'max_bytes': '1M'}");
+      const int64_t stamp = node.ago(0) + (seed == 1 ? 0 : 3'600'000);  // repeated, or from a clock that is ahead
+      co_await node.warnings_of("DELETE FROM", stamp);
+      CHECK_EQ(co_await node.warnings_of("UPDATE", stamp), "");
+      for (int64_t i = 0; i < 10; ++i) co_await node.write(stamp + (100 * i), 100, stamp);
+      co_await node.pass();
+      CHECK((co_await node.finding("retention_out_of_order")).contains("can bring back a value"));
+      for (int life = 0; life < 2; ++life) {
+        CHECK((co_await node.warnings_of("UPDATE", stamp)).contains("may bring back a value that was deleted"));
+        CHECK_EQ(co_await node.warnings_of("UPDATE"), "");
+        co_await node.restart();
+      }
+    });
+}
+
 TEST_CASE("sim: the warning of an eviction outlasts a clock that is unset or set back") {
   for (const uint64_t seed : {1, 2})
     on_warning_node(seed, [seed](WarningNode& node) -> Task<void> {
@@ -189,6 +217,9 @@ TEST_CASE("sim: the warning of an eviction outlasts a clock that is unset or set
       co_await node.restart();
       CHECK(co_await node.cql_warns("sum(v)", first));
       if (seed == 2) CHECK_FALSE(co_await node.cql_warns("sum(v)", node.ago(0)));
+      CHECK_EQ(co_await node.warnings_of("UPDATE"), "");
+      if (seed == 1) CHECK_EQ(co_await node.warnings_of("UPDATE", (right.raw / 1000) + 1000), "");
+      if (seed == 1) CHECK_NE(co_await node.warnings_of("UPDATE", first), "");
       node.clock().set_wall(Timestamp{right.raw + 60'000'000});
       node.clock().set_synchronized(true);
       co_await node.restart();

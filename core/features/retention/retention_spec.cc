@@ -26,7 +26,8 @@ std::optional<Finding> find_retention_out_of_order(Node& node) {
     means += " History that was written later has pushed out newer readings: " + by_history + ".";
   if (!by_timestamps.empty())
     means += " Rows went in the order of their arrival, because their write timestamps are equal or in the future: " +
-             by_timestamps + ".";
+             by_timestamps +
+             ". A write that arrives late can bring back a value that such a row had deleted or overwritten.";
   return make_finding(by_history.empty() ? HealthLevel::note : HealthLevel::warn,
                       "A size limit removed rows out of order in the last day.", means,
                       by_history.empty()

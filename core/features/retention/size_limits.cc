@@ -173,7 +173,7 @@ Task<void> Retention::keep_size(Budget& budget) {
   co_await parts_.shards.visit_all(evict_oldest);
 }
 
-// --- what aggregates need to know of evictions: unlike a horizon, it hides nothing -----------------------------------------
+// --- what aggregates and writes need to know of evictions: unlike a horizon, it hides nothing ------------------------------
 
 Task<void> Retention::load_evictions() {
   const auto stored = co_await parts_.local.setting(kEvictionsSetting);
