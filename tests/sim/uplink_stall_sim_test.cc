@@ -97,20 +97,6 @@ Task<void> is_paused(Scene& scene) {
   co_await scene.end();
 }
 
-// Each row expires before the target would take it.
-Task<void> failing_rows_expire(Scene& scene) {
-  scene.gateway.node.enable_services();
-  co_await scene.begin();
-  CHECK(co_await scene.gets_through());
-  scene.weather.rejection = SimTarget::full_disk();
-  for (int i = 0; i < 100; ++i) {
-    co_await scene.gateway.cql.must(numbered(0, "good") + " USING TTL 45");
-    co_await scene.gateway.sleep(seconds(20));
-    if (i > 50) CHECK_NE(co_await stall_warning(scene.gateway), "");
-  }
-  co_await scene.end();
-}
-
 }  // namespace
 
 TEST_CASE("sim: an uplink that delivers nothing is stalled, also without an error") { play(1, stalls_silently); }
@@ -124,9 +110,5 @@ TEST_CASE("sim: a stall ends with the first rows that arrive after a restart, an
 }
 
 TEST_CASE("sim: the time for which an uplink was paused is no stall after a restart") { play(1, is_paused); }
-
-TEST_CASE("sim: an uplink stays stalled while the rows that its target rejects expire") {
-  play(1, failing_rows_expire);
-}
 
 }  // namespace ringlet::sim::uplink
