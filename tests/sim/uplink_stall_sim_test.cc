@@ -66,12 +66,31 @@ Task<void> restarts_often(Scene& scene) {
   co_await scene.end();
 }
 
+Task<void> is_in_a_boot_loop(Scene& scene) {
+  scene.gateway.node.enable_services();
+  co_await scene.begin();
+  scene.weather.rejection = SimTarget::full_disk();
+  for (int life = 0; life < 28; ++life) {  // under 19 minutes
+    co_await write_rows(scene, life, life + 1);
+    co_await scene.gateway.sleep(seconds(40));
+    co_await restart(scene);
+  }
+  CHECK_NE(co_await stall_warning(scene.gateway), "");
+  co_await scene.end();
+}
+
 Task<void> recovers_during_a_restart(Scene& scene) {
   scene.gateway.node.enable_services();
   co_await scene.begin();
   scene.weather.is_down = true;
   co_await write_rows(scene, 0, 50);
   co_await scene.gateway.sleep(seconds(2000));
+  co_await restart(scene);
+  for (const bool paused : {true, false}) {
+    require_ok(co_await scene.uplinks().pause("cloud", paused));
+    co_await scene.gateway.sleep(seconds(90));
+    CHECK_EQ((co_await stall_warning(scene.gateway)).empty(), paused);
+  }
   scene.weather = {.latency = seconds(2)};
   co_await restart(scene);
   CHECK((co_await stall_warning(scene.gateway)).contains("stalled before the node restarted"));
@@ -103,6 +122,10 @@ TEST_CASE("sim: an uplink that delivers nothing is stalled, also without an erro
 
 TEST_CASE("sim: a box that restarts every five minutes reports its stalled uplink") {
   for (const uint64_t seed : seeds(3)) play(seed, restarts_often);
+}
+
+TEST_CASE("sim: a box that loses power every 40 seconds reports its stalled uplink") {
+  for (const uint64_t seed : seeds(2)) play(seed, is_in_a_boot_loop);
 }
 
 TEST_CASE("sim: a stall ends with the first rows that arrive after a restart, and the next one counts from zero") {

@@ -121,7 +121,7 @@ FeatureSpec uplink_spec() {
   return {
       .add_services = add_uplink_start,
       .entry_kinds = {uplink_entries()},
-      .health = {.findings = {{"uplinks_stuck", nullptr, true, "all uplinks have resumed"},
+      .health = {.findings = {{"uplinks_stuck", nullptr, true, "no uplink is stalled any longer"},
                               {"uplinks_lack_columns", nullptr},
                               {"uplink_losses", nullptr},
                               {"uplink_text_as_zero", nullptr}},

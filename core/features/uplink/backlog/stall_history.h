@@ -18,7 +18,7 @@ class StallHistory {
 
   void note_settled_rows(Instant now);
   // Adds the stall of the last run to the complete report of this one, for as long as the stall goes on.
-  void add_to(UplinkReport& report, bool is_paused, Instant now);
+  void add_to(UplinkReport& report, Instant now);
   bool is_carrying() const { return carried_seconds_ > 0; }
 
  private:
@@ -26,7 +26,9 @@ class StallHistory {
   Instant first_settled_at_ = kNever;
 };
 
+// How much of a stall a restart may forget: a small share of a short run, and at most a minute.
+Duration stall_step(Duration running);
 // What a checkpoint should say of a stall, given what the last one says. It changes rarely, to spare the flash.
-uint64_t stall_to_store(uint64_t stored_seconds, uint64_t stalled_seconds);
+uint64_t stall_to_store(uint64_t stored_seconds, uint64_t stalled_seconds, Duration step);
 
 }  // namespace ringlet

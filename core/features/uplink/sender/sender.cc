@@ -155,20 +155,24 @@ Task<Instant> UplinkSender::report_progress() {
   co_return co_await progress_.report(survey);
 }
 
-// Returns when to call again. A stall that is not stored yet needs no timer, because the retries make the loop turn.
+// Returns when to call again. A pause neither ends a stall nor adds to it. A healthy uplink needs no timer.
 Instant UplinkSender::store_stall() {
-  constexpr Duration kLookEvery = seconds(30);
-  if (connection_.is_stopped() || account_.here.catalog.format() < kStoredStallFormat) return kNever;
+  if (connection_.is_stopped() || account_.settings->paused || account_.here.catalog.format() < kStoredStallFormat)
+    return kNever;
   uint64_t& stored = account_.progress.stalled_seconds;
   if (const Instant now = account_.now(); now >= stall_look_at_) {
-    stall_look_at_ = now + kLookEvery;
+    const Duration step = stall_step(now - std::min(now, account_.started_at));
+    stall_look_at_ = now + step;
     UplinkReport report = backlog_->report();
     add_to(report);
-    account_.stall.add_to(report, account_.settings->paused, now);
-    const uint64_t wanted = stall_to_store(stored, account_.settings->paused ? 0 : report.stalled_seconds);
+    account_.stall.add_to(report, now);
+    has_stall_ = report.stalled_seconds > 0 || !report.trouble.empty();
+    const uint64_t wanted = stall_to_store(stored, report.stalled_seconds, step);
     if (std::exchange(stored, wanted) != wanted) account_.checkpoint_by(now);
   }
-  return stored > 0 || account_.stall.is_carrying() ? stall_look_at_ : kNever;
+  const auto is_failing = [](const auto& table) { return table->is_failing(); };
+  return has_stall_ || account_.stall.is_carrying() || std::ranges::any_of(tables_, is_failing) ? stall_look_at_
+                                                                                                : kNever;
 }
 
 void UplinkSender::add_to(UplinkReport& report) const {

@@ -48,7 +48,7 @@ class UplinkSender {
   uint64_t tables_version_ = 0;
   size_t turn_ = 0;
   Instant interval_end_, last_interval_end_, stall_look_at_;
-  bool is_woken_ = false;
+  bool is_woken_ = false, has_stall_ = false;
   Event woken_;
 };
 

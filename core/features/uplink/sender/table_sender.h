@@ -47,6 +47,7 @@ class TableSender {
   Task<Evidence> end_exchange(Exchange exchange, Status link, bool is_shared);
 
   ReplicaStatus replica_status() const;
+  bool is_failing() const;
   bool is_blocked() const { return static_cast<bool>(blocked_); }
   Instant undelivered_since() const;  // the arrival of the oldest write that the target can expect. Only between turns
   void add_to(UplinkReport& report) const;
@@ -54,7 +55,6 @@ class TableSender {
 
  private:
   bool is_stopped() const { return connection_.is_stopped(); }
-  bool is_failing() const;
   Instant expected_since(const UplinkRows& rows) const;
   void defer_rows();
   Instant resume_deferred_rows();

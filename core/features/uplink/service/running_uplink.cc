@@ -236,7 +236,7 @@ Task<Result<UplinkAnswer>> RunningUplink::answer(UplinkQuestion question, NodeId
       UplinkReport report = backlog->report();
       report.is_checked = report.is_checked && sender != nullptr && !awaits_copy;
       if (sender != nullptr) sender->add_to(report);
-      backlog->account().stall.add_to(report, backlog->account().settings->paused, node_.env.clock.now());
+      if (!backlog->account().settings->paused) backlog->account().stall.add_to(report, node_.env.clock.now());
       answer.report.add(report);
     } else if (question.kind == Kind::noted) {
       backlog->account().forget_losses();
