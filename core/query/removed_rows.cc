@@ -46,6 +46,10 @@ Task<std::string> RemovedRows::warning(TableRef table, series::Window times, std
     if (!has_own_rows) has_own_rows = co_await has_rows(table, times);
     if (*has_own_rows) co_return "";
   }
+  if (is_evicted && kept_from > horizons()->of(table->id).raw / 1000)
+    co_return kMayBeIncomplete + ("the table " + table->keyspace + "." + table->name) +
+        " no longer keeps rows that max_bytes has evicted, which can be any that were written before " +
+        timestamp_text(kept_from).substr(0, 19) + " UTC. Read from a roll-up or raise max_bytes";
   co_return kMayBeIncomplete + removal_reason(*table, kept_from);
 }
 

@@ -44,9 +44,12 @@ Result<WriteAdmission::Admitted> WriteAdmission::admit(const Author& author, con
   admitted.is_below_horizon = write.at < shard_.horizons.current->of(write.table.id);
   const HorizonMap& evictions = shard_.horizons.evicted_below;
   if (const auto evicted = evictions.find(write.table.id); evicted != evictions.end()) [[unlikely]] {
-    // By a wall clock that is set to before the eviction, the node's own timestamps look old and correct ones look ahead.
-    const bool is_older = write.at < evicted->second, is_clock_behind = env_.clock.wall() < evicted->second;
-    admitted.may_predate_eviction = is_clock_behind ? is_older && is_from_future : is_older || is_from_future;
+    constexpr int64_t kPromptMicros = 5'000'000;  // an eviction may overtake a new write on its way
+    // By a wall clock that is set to before the eviction, correct timestamps look ahead.
+    const Timestamp wall = env_.clock.wall();
+    const bool is_older = write.at < evicted->second, is_late = is_older && write.at.raw < wall.raw - kPromptMicros;
+    const bool is_clock_behind = wall.raw + FutureDataHint::kAheadMicrosMin < evicted->second.raw;
+    admitted.may_predate_eviction = is_late || (is_from_future && (is_older || !is_clock_behind));
   }
   return admitted;
 }

@@ -23,7 +23,59 @@ uint64_t writes_of_all(SimCluster& cluster) {
   return writes;
 }
 
+// All readings have one timestamp and one partition, and only one node holds it. Returns the nodes that warn of both statements.
+Task<size_t> nodes_that_warn_of_eviction(StatementScene& scene, bool fills) {
+  const int64_t stamp = 1'700'000'000'000'000;
+  const std::string insert = "INSERT INTO one.r (p, c, pad) VALUES (1, ";
+  if (fills) {
+    co_await scene.run(0,
+                       "CREATE KEYSPACE one WITH replication = {'class': 'SimpleStrategy', 'replication_factor': 1}");
+    co_await scene.run(0,
+                       "CREATE TABLE one.r (p int, c timestamp, pad blob, PRIMARY KEY (p, c)) WITH retention = "
+                       "{'max_bytes': '1M'}");
+    SeededRng dice(1);
+    for (int n = 0; n < 1000; ++n) {
+      Bytes pad;
+      while (pad.size() < 2000) ByteWriter(pad).big(dice.next());
+      co_await scene.run(0, insert + std::to_string(n) + ", 0x" + to_hex(pad) + ")" + using_timestamp(stamp));
+    }
+  }
+  co_await scene.pass(seconds(30));
+  const auto warns = [](const auto& answer) {
+    REQUIRE(answer);
+    return std::ranges::any_of(answer->warnings, [](const std::string& text) { return text.contains("has evicted"); });
+  };
+  size_t nodes = 0;
+  for (size_t machine = 0; machine < scene.cluster.size(); ++machine) {
+    const bool of_count = warns(
+        co_await scene.cluster.query(machine, "SELECT count(*) FROM one.r WHERE p = 1 AND c >= 0", Consistency::one));
+    const bool of_write =
+        warns(co_await scene.cluster.query(machine, insert + "0, 0x)" + using_timestamp(stamp - 1), Consistency::one));
+    nodes += of_count && of_write ? 1 : 0;
+  }
+  co_return nodes;
+}
+
 }  // namespace
+
+TEST_CASE("sim: every coordinator warns of the rows that one replica has evicted") {
+  in_ring({}, [](StatementScene& scene) -> Task<void> {
+    CHECK_EQ(co_await nodes_that_warn_of_eviction(scene, true), 3);
+    for (const size_t machine : {0, 1, 2}) co_await scene.cluster.crash(machine);
+    for (const size_t machine : {0, 1, 2}) co_await scene.cluster.wake(machine, 1);
+    CHECK_EQ(co_await nodes_that_warn_of_eviction(scene, false), 3);
+    const auto digest = [&](size_t machine) {
+      return scene.cluster.node(machine).node().shards()[ShardId{0}].horizons.exchanged->digest();
+    };
+    CHECK((digest(0) == digest(1) && digest(1) == digest(2)));  // or every message would carry all horizons
+  });
+}
+
+TEST_CASE("sim: before format version 5, a node sends its peers nothing about an eviction") {
+  in_ring(
+      {}, [](StatementScene& scene) -> Task<void> { CHECK_EQ(co_await nodes_that_warn_of_eviction(scene, true), 1); },
+      FormatVersion{4});
+}
 
 TEST_CASE("sim: retention in a ring removes rows whole while nodes come and go") {
   in_ring({}, [](StatementScene& scene) -> Task<void> {

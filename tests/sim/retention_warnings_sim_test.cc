@@ -45,7 +45,7 @@ class WarningNode final : influxql::ResultSink {
     co_return first;
   }
   Task<void> stop() { require_ok(co_await driver_.stop()); }
-  Task<void> pass() { co_await Executor::current()->sleep_until(world_.clock.now() + seconds(12)); }
+  Task<void> pass(Duration time = seconds(12)) { co_await Executor::current()->sleep_until(world_.clock.now() + time); }
   Task<void> cql(std::string text) { return client_.must(std::move(text)); }
   int64_t ago(int64_t days) const { return (world_.clock.wall().raw / 1000) - (days * kDayMillis); }
 
@@ -205,6 +205,20 @@ TEST_CASE("sim: a late write is warned that the deletion of its row may have bee
         co_await node.restart();
       }
     });
+}
+
+TEST_CASE("sim: a new write that an eviction overtakes on its way gets no warning") {
+  on_warning_node(1, [](WarningNode& node) -> Task<void> {
+    co_await node.start(" WITH retention = {'max_bytes': '1M'}");
+    const int64_t first = node.ago(1);
+    for (int64_t i = 0; i < 100; ++i) {
+      const int64_t sent = node.ago(0);
+      co_await node.write(first + (20 * i), 20, first);
+      co_await node.pass(seconds(1));
+      CHECK_EQ(co_await node.warnings_of("UPDATE", sent), "");
+    }
+    CHECK(co_await node.cql_warns("sum(v)", first));
+  });
 }
 
 TEST_CASE("sim: the warning of an eviction outlasts a clock that is unset or set back") {

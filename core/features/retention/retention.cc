@@ -229,6 +229,7 @@ Task<void> Retention::raise(HorizonMap wanted, Source source) {
     }
     if (!has_stored) is_stored_ = false;
   }
+  if (is_started_ && source == Source::peer) co_await adopt_evictions(wanted);
   raising_.release();
 }
 
@@ -256,7 +257,8 @@ Task<void> Retention::publish(bool is_synced) {
   co_await parts_.shards.visit_all(to_engine);
   auto to_requests = [&](Shard& shard) -> Task<void> {
     shard.horizons.current = horizons;
-    shard.horizons.exchanged = exchanged;
+    shard.horizons.exchanged =
+        shares_evictions_ ? with_evictions(exchanged, {}, shard.horizons.evicted_below) : exchanged;
     shard.horizons.reset_keys = reset_keys;
     shard.horizons.keeper = this;
     std::erase_if(shard.horizons.writes_below,

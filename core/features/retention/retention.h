@@ -81,7 +81,9 @@ class Retention final : public NodeService, public HorizonKeeper {
   const HorizonMap& evictions() const { return parts_.shards[ShardId{0}].horizons.evicted_below; }
   Task<void> load_evictions();
   Task<void> set_evictions(HorizonMap evicted_below);
+  Task<void> adopt_evictions(const HorizonMap& by_key);
   Task<void> publish_evictions(const HorizonMap& evicted_below);
+  static HorizonsRef with_evictions(HorizonsRef exchanged, const HorizonMap& before, const HorizonMap& after);
   void note_disorder(const Budget& budget, Disorder cause);
 
   // horizon_lowering.cc
@@ -112,6 +114,7 @@ class Retention final : public NodeService, public HorizonKeeper {
   std::string lowering_trouble_;
   TaskGroup watchers_;
   bool is_started_ = false, lacks_schema_ = false, is_committing_lowering_ = false, has_unstored_evictions_ = false;
+  bool shares_evictions_ = false;  // with peers, which the format version decides
 };
 
 }  // namespace ringlet

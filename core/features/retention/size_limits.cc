@@ -1,5 +1,6 @@
 // The part of Retention that keeps tables within max_bytes. The tables that follow a keyspace count as one, and get the same horizon.
 #include "core/base/numbers.h"
+#include "core/data/eviction_key.h"
 #include "core/data/retention_limits.h"
 #include "core/features/retention/horizon_plan.h"
 #include "core/features/retention/retention.h"
@@ -184,7 +185,8 @@ Task<void> Retention::load_evictions() {
 
 // A failure to store them must not stop an eviction, which may be what frees the disk. The next look tries again.
 Task<void> Retention::set_evictions(HorizonMap evicted_below) {
-  if (evicted_below != evictions()) {
+  const bool awaits_sharing = !evicted_below.empty() && !shares_evictions_ && parts_.format() >= kEvictionsFormat;
+  if (evicted_below != evictions() || awaits_sharing) {
     has_unstored_evictions_ = true;
     co_await publish_evictions(evicted_below);
   }
@@ -195,8 +197,29 @@ Task<void> Retention::set_evictions(HorizonMap evicted_below) {
   if (!co_await parts_.local.set_setting(kEvictionsSetting, std::move(record))) has_unstored_evictions_ = true;
 }
 
+Task<void> Retention::adopt_evictions(const HorizonMap& by_key) {
+  const ShardHorizons& own = parts_.shards[ShardId{0}].horizons;
+  HorizonMap evicted = evictions();
+  for (const auto& [key, below] : by_key)
+    if (const TableId table = table_of_eviction(key);
+        schema().table(table) && is_eviction_news(below, own.kept_from(table), parts_.env.clock.wall()))
+      evicted[table] = below;
+  if (evicted != evictions()) co_await set_evictions(std::move(evicted));
+}
+
+HorizonsRef Retention::with_evictions(HorizonsRef exchanged, const HorizonMap& before, const HorizonMap& after) {
+  if (before.empty() && after.empty()) return exchanged;
+  HorizonMap by_key = exchanged->by_table();
+  for (const auto& [table, below] : before) by_key.erase(eviction_key(table));
+  for (const auto& [table, below] : after) by_key[eviction_key(table)] = below;
+  return std::make_shared<const Horizons>(std::move(by_key));
+}
+
 Task<void> Retention::publish_evictions(const HorizonMap& evicted_below) {
+  shares_evictions_ = parts_.format() >= kEvictionsFormat;
   auto set = [&](Shard& shard) -> Task<void> {
+    if (shares_evictions_)
+      shard.horizons.exchanged = with_evictions(shard.horizons.exchanged, shard.horizons.evicted_below, evicted_below);
     shard.horizons.evicted_below = evicted_below;
     co_return;
   };

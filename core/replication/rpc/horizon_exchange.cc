@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/base/planted.h"
+#include "core/data/eviction_key.h"
 
 namespace ringlet {
 
@@ -28,8 +29,11 @@ bool HorizonExchange::has_higher(const HorizonNote& note) const {
   const Shard& shard = context_.shard();
   if (shard.horizons.keeper == nullptr || PLANTED(horizon_not_carried)) return false;
   return std::ranges::any_of(note.horizons, [&](const auto& one) {
-    return one.second > shard.horizons.exchanged->of(one.first) &&
-           shard.horizons.table_of(one.first, *shard.schema) != nullptr;
+    if (one.second <= shard.horizons.exchanged->of(one.first)) return false;
+    if (shard.horizons.table_of(one.first, *shard.schema) != nullptr) return true;
+    const TableId evicted = table_of_eviction(one.first);
+    return shard.schema->table(evicted) != nullptr &&
+           is_eviction_news(one.second, shard.horizons.kept_from(evicted), context_.env.clock.wall());
   });
 }
 

@@ -1,6 +1,7 @@
 // The option, the stored record and the envelope of peer messages.
 #include <doctest/doctest.h>
 
+#include "core/data/eviction_key.h"
 #include "core/data/horizon_reset.h"
 #include "core/data/retention_limits.h"
 #include "core/features/health/disk_forecast.h"
@@ -129,6 +130,8 @@ TEST_CASE("retention: a reset has golden bytes, keeps the lowest floor, and chan
   CHECK_EQ(to_hex(table.options.extensions.at("ringlet.horizon")), "020a");
   CHECK_EQ(horizon_key(table.id, 0), table.id);
   CHECK_EQ(to_hex(horizon_key(TableId{}, 1).bytes()), "00000000000000009e3779b97f4a7c15");
+  CHECK_EQ(to_hex(eviction_key(TableId{}).bytes()), "000000000000000061c8864680b583eb");
+  CHECK_EQ(table_of_eviction(eviction_key(table.id)), table.id);
   const RetentionRecord record{.resets = {{TableId{}, 2}}};
   CHECK_EQ(to_hex(encode_retention_record(record)), "030000000001" + std::string(32, '0') + "02");
   CHECK(decode_retention_record(encode_retention_record(record)).value() == record);
