@@ -1,7 +1,7 @@
 // The messages for a feature or a node that does not match the active version.
 //
 // tests/tidy compares this checksum with the versions in core/FORMATS.md, so that no format changes without a look at kNewestFormat.
-// stored formats: 8c2f82fb
+// stored formats: b790ba1a
 #include "core/catalog/format_version.h"
 
 namespace ringlet {
