@@ -8,6 +8,7 @@
 #include "core/catalog/logins/logins.h"
 #include "core/features/fleet/sites/diagnosis.h"
 #include "core/features/fleet/sites/site_list.h"
+#include "core/features/rollup/rollups.h"
 #include "core/features/spec/reminders.h"
 #include "core/membership/membership.h"
 #include "core/membership/missed_node.h"
@@ -54,6 +55,11 @@ Task<Response> show_health(Reporter& reporter, const Identity& who) {
 Task<Response> dismiss_finding(std::string code, Reporter& reporter, const Identity& who) {
   if (MissedNode& missed = reporter.node().missed_node(); code == "ring_looks_here" && missed.is_closed()) {
     if (const Status done = co_await missed.dismiss(); !done) co_return refuse(done.error());
+    co_return co_await show_health(reporter, who);
+  }
+  if (auto* const rollups = reporter.node().find_service<Rollups>();
+      code == kRollupIncomplete && rollups != nullptr && !rollups->losses().empty()) {
+    if (const Status done = co_await rollups->dismiss_losses(); !done) co_return refuse(done.error());
     co_return co_await show_health(reporter, who);
   }
   Catalog& catalog = reporter.node().catalog();

@@ -187,6 +187,27 @@ TEST_CASE("sim: the time of an incomplete window survives a power cut although t
   });
 }
 
+TEST_CASE("sim: incomplete windows stay dismissed, also those that the catalog does not have yet") {
+  const auto play = [](RolledUpSite& s, FormatVersion format) -> Task<void> {
+    s.site.node.options().versions.supported = format;
+    co_await s.begin("'max_age': '1d'");
+    for (int64_t round = 1; round <= 2; ++round) {
+      co_await s.write(s.first_ms + ((round - 1) * kMinuteMs), "USING TTL 2");
+      for (int i = 0; i < 300 && std::cmp_less(s.status().incomplete_windows, round); ++i)
+        co_await s.site.sleep(seconds(1));
+    }
+    REQUIRE_EQ(s.status().incomplete_windows, 2);
+    require_ok(co_await s.rollups->dismiss_losses());
+    CHECK(s.rollups->losses().empty());
+    co_await s.site.sleep(seconds(70));
+    co_await s.lose_power(1);
+    co_await s.site.sleep(seconds(70));
+    CHECK(s.rollups->losses().empty());
+  };
+  for (const FormatVersion format : {FormatVersion{3}, kNewestFormat})
+    on_rolled_up_site([&](RolledUpSite& s) { return play(s, format); });
+}
+
 TEST_CASE("sim: a roll-up writes its window on a full disk, so that max_age can free the disk") {
   on_rolled_up_site([](RolledUpSite& s) -> Task<void> {
     s.site.world.disk.set_capacity(32u << 20);

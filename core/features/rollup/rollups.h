@@ -91,6 +91,7 @@ class Rollups final : public RetentionHold {
                       std::string target);  // its table stays, and so does the source's change log
   std::vector<RollupStatus> status() const;
   RollupLosses losses() const;  // that any node has found, until an administrator dismisses them
+  Task<Status> dismiss_losses();
   std::vector<LeftStatus> left_windows(const std::string& keyspace, const std::string& target) const;  // by this node
   // Recomputes stored windows from the readings that are left. It works for a few seconds, and the report says how to go on.
   Task<Result<RecomputeReport>> recompute(RecomputeWish wish);

@@ -2,8 +2,10 @@
 #include <ranges>
 
 #include "core/catalog/catalog_retry.h"
+#include "core/catalog/reminder_entry.h"
 #include "core/features/rollup/rollup_progress.h"
 #include "core/features/rollup/rollups.h"
+#include "core/features/spec/reminders.h"
 #include "core/node/node.h"
 
 namespace ringlet {
@@ -14,6 +16,15 @@ RollupLosses Rollups::losses() const {
   for (const auto& [target, span] : unstored_losses_)
     if (schema->table(target)) add_rollup_loss(all, target, span);
   return all;
+}
+
+// The newest losses are not in the catalog yet. They stay if it cannot be changed, or if more were found meanwhile.
+Task<Status> Rollups::dismiss_losses() {
+  const RollupLosses shown = unstored_losses_;
+  if (!reminders_in(*node_.catalog().entries(), kRollupIncomplete).empty())
+    CO_TRY_STATUS(co_await remove_reminders(node_.catalog(), kRollupIncomplete));
+  if (unstored_losses_ == shown) unstored_losses_.clear();
+  co_return co_await store_losses();
 }
 
 void Rollups::hurry(const TableId& target) {
