@@ -33,10 +33,10 @@ Task<size_t> nodes_that_warn_of_eviction(StatementScene& scene, bool fills) {
     co_await scene.run(0,
                        "CREATE TABLE one.r (p int, c timestamp, pad blob, PRIMARY KEY (p, c)) WITH retention = "
                        "{'max_bytes': '1M'}");
-    SeededRng dice(1);
+    SeededRng rng(1);
     for (int n = 0; n < 1000; ++n) {
       Bytes pad;
-      while (pad.size() < 2000) ByteWriter(pad).big(dice.next());
+      while (pad.size() < 2000) ByteWriter(pad).big(rng.next());
       co_await scene.run(0, insert + std::to_string(n) + ", 0x" + to_hex(pad) + ")" + using_timestamp(stamp));
     }
   }

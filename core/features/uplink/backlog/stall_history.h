@@ -26,7 +26,7 @@ class StallHistory {
   Instant first_settled_at_ = kNever;
 };
 
-// How much of a stall a restart may forget: a small share of a short run, and at most a minute.
+// How often a stall is measured, and stored until health reports it: a small share of a short run, and at most a minute.
 Duration stall_step(Duration running);
 // What a checkpoint should say of a stall, given what the last one says. It changes rarely, to spare the flash.
 uint64_t stall_to_store(uint64_t stored_seconds, uint64_t stalled_seconds, Duration step);

@@ -155,7 +155,7 @@ Task<Instant> UplinkSender::report_progress() {
   co_return co_await progress_.report(survey);
 }
 
-// Returns when to call again. A pause neither ends a stall nor adds to it. A healthy uplink needs no timer.
+// Returns when to call again. A pause leaves the stored stall as it is. A healthy uplink needs no timer.
 Instant UplinkSender::store_stall() {
   if (connection_.is_stopped() || account_.settings->paused || account_.here.catalog.format() < kStoredStallFormat)
     return kNever;
