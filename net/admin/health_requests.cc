@@ -64,7 +64,10 @@ Task<Response> dismiss_finding(std::string code, Reporter& reporter, const Ident
   }
   Catalog& catalog = reporter.node().catalog();
   if (reminders_in(*catalog.entries(), code).empty())
-    co_return refuse(404, "there is no such finding that can be dismissed: any other ends with its cause");
+    co_return refuse(
+        404,
+        "this node has no finding of that name that can be dismissed. `ringlet status` lists its findings; "
+        "most end only with their cause");
   if (const Status done = co_await remove_reminders(catalog, std::move(code)); !done) co_return refuse(done.error());
   co_return co_await show_health(reporter, who);
 }
