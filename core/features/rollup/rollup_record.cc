@@ -11,15 +11,26 @@ namespace {
 
 constexpr uint8_t kRollupRecordsVersion = 3;
 
+bool add_if_new(std::deque<uint32_t>& hashes, BytesView name) {
+  const auto hash = static_cast<uint32_t>(hash64(name));
+  if (std::ranges::find(hashes, hash) != hashes.end()) return false;
+  if (hashes.size() >= RollupRecord::kCountedMax) hashes.pop_front();
+  hashes.push_back(hash);
+  return true;
+}
+
 }  // namespace
 
 bool RollupRecord::count_incomplete(BytesView window) {
-  const auto hash = static_cast<uint32_t>(hash64(window));
-  if (std::ranges::find(counted, hash) != counted.end()) return false;
-  if (counted.size() >= kCountedMax) counted.pop_front();
-  counted.push_back(hash);
+  if (!add_if_new(counted, window)) return false;
   ++incomplete_windows;
   return true;
+}
+
+bool RollupRecord::note_loss(BytesView window, int64_t newest_change) {
+  Bytes name(window);
+  ByteWriter(name).big(newest_change);
+  return add_if_new(counted, name);
 }
 
 static void record_fields(Fields& f, RollupRecords& records) {

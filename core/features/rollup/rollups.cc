@@ -272,6 +272,7 @@ Task<void> Rollups::run() {
     wants_store = true;
   }
   if (wants_store) (void)co_await store();
+  if (has_unstored_count_) task().run_by(next_count_store_);
 }
 
 Task<Status> Rollups::pass(const TableRef& target, Work& work) {
@@ -402,14 +403,18 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
   co_return Status{};
 }
 
-void Rollups::count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission) {
+void Rollups::count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission,
+                             int64_t newest_change) {
   const Instant now = node_.env().clock.now();
   work.omission = std::move(omission);
   work.omitted_at = now;
-  if (!work.record.count_incomplete(key)) return;
+  const bool is_new = work.record.count_incomplete(key);
+  const bool has_lost_more = times && newest_change != INT64_MIN && work.record.note_loss(key, newest_change);
+  if (!is_new && !has_lost_more) return;
   has_unstored_count_ = true;
   if (times) add_rollup_loss(unstored_losses_, work.target, *times);
-  if (work.incomplete++ != 0 && now - work.logged_at < kLogEvery) return;
+  const bool is_first = is_new && work.incomplete++ == 0;
+  if (!is_first && now - work.logged_at < kLogEvery) return;
   work.logged_at = now;
   node_.env().log.warning(kComponent, work.name + ": " + work.omission);
 }

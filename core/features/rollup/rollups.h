@@ -22,6 +22,7 @@
 #include <string>
 #include <vector>
 
+#include "core/env/event.h"
 #include "core/env/periodic_task.h"
 #include "core/features/retention/retention_hold.h"
 #include "core/features/rollup/rollup_deletions.h"
@@ -215,7 +216,9 @@ class Rollups final : public RetentionHold {
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
   // `times` are those of the readings that may be missing. Unread changes may have been of any earlier time.
-  void count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission);
+  // `key` is counted once. With another `newest_change` it has lost more, and the finding returns if it was dismissed.
+  void count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission,
+                      int64_t newest_change = INT64_MIN);
   Task<Status> store();
 
   // rollups_windows.cc
@@ -249,7 +252,9 @@ class Rollups final : public RetentionHold {
                                 Remains remains, bool may_wait);
   Task<Status> review_left(const Rollup& rollup, Work& work);
 
-  Task<Status> store_losses();  // rollups_claims.cc
+  // rollups_claims.cc
+  Task<Status> store_losses();
+  Task<Status> write_losses();  // the caller holds storing_losses_
 
   // rollups_statements.cc
   Task<Status> write(const Write& one);
@@ -288,6 +293,7 @@ class Rollups final : public RetentionHold {
   RollupRecords stored_records_;
   LeftWindowsByTarget left_, stored_left_;
   RollupLosses unstored_losses_, kept_losses_;  // not in the catalog yet, and those of them that metadata.db has
+  Semaphore storing_losses_{1};                 // the loop and a dismissal take turns
   Instant stored_at_{}, next_count_store_{};
   Timestamp listed_at_ = kNoTimestamp;  // when every roll-up last had its Work
   bool has_loaded_ = false;             // stored_ and stored_records_

@@ -21,10 +21,16 @@ RollupLosses Rollups::losses() const {
 // The newest losses are not in the catalog yet. They stay if it cannot be changed, or if more were found meanwhile.
 Task<Status> Rollups::dismiss_losses() {
   const RollupLosses shown = unstored_losses_;
+  co_await storing_losses_.acquire();
+  Status done;
   if (!reminders_in(*node_.catalog().entries(), kRollupIncomplete).empty())
-    CO_TRY_STATUS(co_await remove_reminders(node_.catalog(), kRollupIncomplete));
-  if (unstored_losses_ == shown) unstored_losses_.clear();
-  co_return co_await store_losses();
+    done = co_await remove_reminders(node_.catalog(), kRollupIncomplete);
+  if (done && unstored_losses_ == shown) unstored_losses_.clear();
+  if (done) done = co_await write_losses();
+  storing_losses_.release();
+  next_count_store_ = {};  // a loss whose count is not stored would be found again after a power cut
+  task().wake();
+  co_return done;
 }
 
 void Rollups::hurry(const TableId& target) {
@@ -54,8 +60,15 @@ Task<Status> Rollups::catch_up(TableRef target) {
   co_return Status{};
 }
 
-// Until the catalog has them, only this node's answers warn. It has no place for them before format version 4.
 Task<Status> Rollups::store_losses() {
+  co_await storing_losses_.acquire();
+  const Status stored = co_await write_losses();
+  storing_losses_.release();
+  co_return stored;
+}
+
+// Until the catalog has them, only this node's answers warn. It has no place for them before format version 4.
+Task<Status> Rollups::write_losses() {
   Catalog& catalog = node_.catalog();
   if (!unstored_losses_.empty() && catalog.format() >= FormatVersion{4} && !task().is_stopping()) {
     const RollupLosses losses = unstored_losses_;

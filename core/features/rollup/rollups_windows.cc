@@ -413,7 +413,7 @@ void Rollups::count_incomplete(const Rollup& rollup, Work& work, const Windows::
   const std::string beginning = show_text(TypeKind::timestamp, number_bytes(first_ms));
   const TimeSpan times{first_ms, std::min(first_ms, kOriginMillisMax) + rollup.every_ms - 1};
   count_omission(work, window.first, is_loss ? std::optional(times) : std::nullopt,
-                 "the window at " + beginning + " is incomplete: " + why);
+                 "the window at " + beginning + " is incomplete: " + why, window.second.newest);
 }
 
 }  // namespace ringlet
