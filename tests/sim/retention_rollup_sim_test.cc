@@ -1,91 +1,13 @@
 // Roll-ups of a table with retention: max_age waits for them, and what retention removes never changes a stored window.
-#include "core/catalog/catalog_retry.h"
 #include "core/features/retention/retention.h"
 #include "core/features/rollup/rollups.h"
 #include "tests/sim/retention_scene.h"
+#include "tests/sim/rolled_up_site.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/site.h"
 
 namespace ringlet::sim::retention {
 namespace {
-
-constexpr int64_t kMinuteMs = 60'000;
-
-struct RolledUpSite : LoneSite {
-  using LoneSite::LoneSite;
-
-  // Returns at the beginning of a window.
-  Task<void> begin(std::string limits, std::vector<std::string> columns = {"v"}) {
-    co_await site.start();
-    const std::vector<std::string> tables = {
-        "CREATE TABLE k.r (p int, at timestamp, v int, pad blob, PRIMARY KEY (p, at)) WITH retention = {" + limits +
-        "}"};
-    co_await site.cql.make(tables);
-    start_rollups();
-    const RollupWish wish{"k", "r", 60, {"sum"}, std::move(columns)};
-    require_ok(co_await rollups->add(wish));
-    co_await site.sleep(millis(2 * kMinuteMs - now_ms() % kMinuteMs));
-    first_ms = now_ms();
-  }
-  void start_rollups() {
-    rollups = std::make_unique<Rollups>(site.node.node());
-    rollups->start();
-  }
-  Task<void> lose_power(uint64_t survivor) {
-    site.world.disk.crash();
-    co_await rollups->stop();
-    co_await site.lose_power(survivor);
-    start_rollups();
-  }
-  // Leaves the definition that release 0.2.0 writes, and gives the source a column with a value.
-  Task<void> outgrow_old_rollup() {
-    CommandPlan plan = [](const Schema& schema) -> Result<CatalogCommand> {
-      return CatalogCommand{schema.version, {PutTable{with_rollup_definition(*schema.table("k", "r_60s"), {60})}}};
-    };
-    require_ok(co_await propose_with_retry(site.node.node().catalog(), std::move(plan)));
-    CHECK_EQ(status().gap, "");
-    co_await site.cql.must("ALTER TABLE k.r ADD co2 int");
-    co_await write_co2();
-  }
-  Task<void> write_co2() {
-    co_await site.cql.must("INSERT INTO k.r (p, at, v, co2) VALUES (0, " + std::to_string(now_ms()) + ", 1, 400)");
-  }
-  Task<void> end() {
-    co_await rollups->stop();
-    co_await site.stop();
-  }
-
-  std::string insert(int64_t at_ms, size_t pad_bytes) {
-    Bytes pad;
-    while (pad.size() < pad_bytes) ByteWriter(pad).big(static_cast<uint64_t>(dice()));
-    return "INSERT INTO k.r (p, at, v, pad) VALUES (0, " + std::to_string(at_ms) + ", 1, 0x" + to_hex(pad) + ")";
-  }
-  Task<void> write(int64_t at_ms, std::string usings = "", size_t pad_bytes = 0) {
-    co_await site.cql.must(insert(at_ms, pad_bytes) + usings);
-  }
-  Task<void> write_every_five_seconds(int count) {
-    for (int i = 0; i < count; ++i) {
-      co_await write(now_ms());
-      co_await site.sleep(millis(5000 - now_ms() % 5000));
-    }
-  }
-  Task<Numbers> sums() { return site.numbers("SELECT v_sum FROM k.r_60s"); }
-  Task<int64_t> source_rows() { co_return (co_await site.numbers("SELECT count(*) FROM k.r")).at(0); }
-  RollupStatus status() const { return rollups->status().at(0); }
-  int64_t now_ms() const { return site.world.clock.wall().raw / 1000; }
-
-  std::unique_ptr<Rollups> rollups;
-  int64_t first_ms = 0;
-};
-
-using RolledUpPlay = std::function<Task<void>(RolledUpSite&)>;
-
-void on_rolled_up_site(const RolledUpPlay& play) {
-  RolledUpSite scene(1);
-  INFO(scene.note.text());
-  scene.site.world.run(play(scene));
-  scene.site.world.run(scene.end());
-}
 
 // Three nodes with the table p.r, whose max_age is 20 s, and a roll-up of all its columns.
 struct RolledUpRing {
@@ -185,53 +107,6 @@ TEST_CASE("sim: the time of an incomplete window survives a power cut although t
     co_await s.site.sleep(seconds(5));
     CHECK_EQ(s.rollups->losses().size(), 1);
   });
-}
-
-TEST_CASE("sim: incomplete windows stay dismissed, also those that the catalog does not have yet") {
-  const auto play = [](RolledUpSite& s, FormatVersion format, int64_t cut_after_s) -> Task<void> {
-    s.site.node.options().versions.supported = format;
-    co_await s.begin("'max_age': '1d'");
-    for (int64_t round = 1; round <= 2; ++round) {
-      co_await s.site.sleep(seconds(5));
-      co_await s.write(s.first_ms - (round * kMinuteMs), "USING TTL 2");
-      co_await s.site.sleep(seconds(5));
-      s.rollups->hurry(s.site.node.node().catalog().schema()->table("k", "r_60s")->id);
-      co_await s.site.sleep(seconds(1));
-    }
-    REQUIRE_EQ(s.status().incomplete_windows, 2);
-    require_ok(co_await s.rollups->dismiss_losses());
-    CHECK(s.rollups->losses().empty());
-    co_await s.site.sleep(seconds(cut_after_s));
-    co_await s.lose_power(1);
-    co_await s.site.sleep(seconds(70));
-    CHECK(s.rollups->losses().empty());
-  };
-  for (const FormatVersion format : {FormatVersion{3}, kNewestFormat})
-    for (const int64_t cut_after_s : {1, 70})
-      on_rolled_up_site([&](RolledUpSite& s) { return play(s, format, cut_after_s); });
-}
-
-TEST_CASE("sim: a dismissed window is reported again when it loses another reading, and only then") {
-  for (const bool is_cut_first : {false, true})
-    on_rolled_up_site([is_cut_first](RolledUpSite& s) -> Task<void> {
-      CAPTURE(is_cut_first);
-      co_await s.begin("'max_age': '10s'");
-      co_await s.write(s.first_ms);
-      co_await s.site.sleep(seconds(300));
-      for (int64_t late = 1; late <= 3; ++late) {
-        REQUIRE_EQ(co_await s.source_rows(), 0);
-        co_await s.write(s.first_ms + late);
-        if (is_cut_first) co_await s.lose_power(1);
-        for (int i = 0; i < 130 && s.rollups->losses().empty(); ++i) co_await s.site.sleep(seconds(1));
-        CHECK_EQ(co_await s.sums(), Numbers{1});
-        CHECK_FALSE(s.rollups->losses().empty());
-        require_ok(co_await s.rollups->dismiss_losses());
-        co_await s.lose_power(1);
-        co_await s.site.sleep(seconds(300));
-        CHECK(s.rollups->losses().empty());
-      }
-      CHECK_EQ(s.status().incomplete_windows, 1);
-    });
 }
 
 TEST_CASE("sim: a roll-up writes its window on a full disk, so that max_age can free the disk") {

@@ -27,9 +27,9 @@ bool RollupRecord::count_incomplete(BytesView window) {
   return true;
 }
 
-bool RollupRecord::note_loss(BytesView window, int64_t newest_change) {
+bool RollupRecord::note_loss(BytesView window, uint64_t last_change) {
   Bytes name(window);
-  ByteWriter(name).big(newest_change);
+  ByteWriter(name).big(last_change);
   return add_if_new(counted, name);
 }
 

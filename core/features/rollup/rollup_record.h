@@ -22,8 +22,8 @@ struct RollupRecord {
 
   // Returns false if the window is among the last kCountedMax windows and losses that were noted.
   bool count_incomplete(BytesView window);
-  // Likewise for one of a window's losses. It is known by its newest change, which is read again after a restart.
-  bool note_loss(BytesView window, int64_t newest_change);
+  // Likewise for one of a window's losses. It is known by its last change, which is read again after a restart.
+  bool note_loss(BytesView window, uint64_t last_change);
 
   uint64_t incomplete_windows = 0;
   std::deque<uint32_t> counted;  // hashes of those windows and their losses, oldest first

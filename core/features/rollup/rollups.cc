@@ -404,12 +404,12 @@ Task<Status> Rollups::scan_some(const Rollup& rollup, Work& work) {
 }
 
 void Rollups::count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission,
-                             int64_t newest_change) {
+                             uint64_t last_change) {
   const Instant now = node_.env().clock.now();
   work.omission = std::move(omission);
   work.omitted_at = now;
   const bool is_new = work.record.count_incomplete(key);
-  const bool has_lost_more = times && newest_change != INT64_MIN && work.record.note_loss(key, newest_change);
+  const bool has_lost_more = times && last_change != 0 && work.record.note_loss(key, last_change);
   if (!is_new && !has_lost_more) return;
   has_unstored_count_ = true;
   if (times) add_rollup_loss(unstored_losses_, work.target, *times);

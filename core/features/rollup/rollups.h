@@ -116,7 +116,8 @@ class Rollups final : public RetentionHold {
     Instant latest;                                  // when it is written at the latest
     int64_t oldest = INT64_MAX, newest = INT64_MIN;  // timestamps of its changes in the log
     ExpiringValues expiring = {};                    // among those changes
-    bool is_counted = false;                         // as incomplete
+    uint64_t last_change = 0;  // a hash of the last one's row, columns and timestamp; 0: there is none
+    bool is_counted = false;   // as incomplete
     Timestamp needed_from = kNothingNeeded;
     Timestamp unlogged_from =
         kNothingNeeded;  // a scan found it, and may have found writes since then that the log lacks
@@ -216,9 +217,9 @@ class Rollups final : public RetentionHold {
   void begin_scan(Work& work, Timestamp unread_from, bool of_all, const ColumnMarks& new_columns);
   Task<Status> scan_some(const Rollup& rollup, Work& work);
   // `times` are those of the readings that may be missing. Unread changes may have been of any earlier time.
-  // `key` is counted once. With another `newest_change` it has lost more, and the finding returns if it was dismissed.
+  // `key` is counted once. With another `last_change` it has lost more, and the finding returns if it was dismissed.
   void count_omission(Work& work, BytesView key, std::optional<TimeSpan> times, std::string omission,
-                      int64_t newest_change = INT64_MIN);
+                      uint64_t last_change = 0);
   Task<Status> store();
 
   // rollups_windows.cc

@@ -4,6 +4,7 @@
 //   - a window stays pending until its batch is written
 #include <algorithm>
 
+#include "core/base/checksum.h"
 #include "core/catalog/catalog.h"
 #include "core/data/change_log.h"
 #include "core/data/retention_limits.h"
@@ -128,6 +129,7 @@ void Rollups::note_change(const Rollup& rollup, Work& work, const Cells& change,
   if (ttl != 0 && std::ranges::any_of(flags.subspan(2 * rollup.reads.size()), is_set))
     note_unwatched(work, expiry_of(written, ttl, now_us));
   const ChangedInputs changed = changed_inputs(rollup, flags);
+  pending.last_change = row ^ hash64(number_bytes(written), changed.set);
   const bool writes_row = changed.set != 0 || operation == ChangeOperation::insert;
   if (writes_row) {
     pending.expiring.note({row, changed.set, written, ttl}, now_us);
@@ -413,7 +415,7 @@ void Rollups::count_incomplete(const Rollup& rollup, Work& work, const Windows::
   const std::string beginning = show_text(TypeKind::timestamp, number_bytes(first_ms));
   const TimeSpan times{first_ms, std::min(first_ms, kOriginMillisMax) + rollup.every_ms - 1};
   count_omission(work, window.first, is_loss ? std::optional(times) : std::nullopt,
-                 "the window at " + beginning + " is incomplete: " + why, window.second.newest);
+                 "the window at " + beginning + " is incomplete: " + why, window.second.last_change);
 }
 
 }  // namespace ringlet
