@@ -202,7 +202,7 @@ def policies():
         assert "continuous_query" in box.findings()
         done(box.ask("status", "--dismiss", "continuous_query"))
         assert "continuous_query" not in box.findings()
-        refused(box.ask("status", "--dismiss", "disk_full"), "ends with its cause")
+        refused(box.ask("status", "--dismiss", "disk_full"), "no finding of that name that can be dismissed", "end only with their cause")
 
 
 class Gateway:
