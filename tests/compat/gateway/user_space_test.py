@@ -14,6 +14,7 @@ import pathlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
+import dhcp_test  # noqa: E402, F401
 import members_test  # noqa: E402, F401
 import shards_test  # noqa: E402, F401
 from answers import until  # noqa: E402
@@ -273,35 +274,6 @@ def network_state():
             until(words, lambda: words in done(box.ringlet("firmware")).out)
         subprocess.run(["ip", "-n", box.net, "link", "set", "eth0", "down"], check=True)
         until("the line for monitor and stick says so", lambda: "ethernet1 has no link" in box.shell("cat /run/network/port.state"))
-
-
-@contextlib.contextmanager
-def dhcp_server(folder, address, domain):
-    """Serves one address on the test's end of the box's cable."""
-    (folder / "udhcpd.conf").write_text(f"interface lan\nstart {address}\nend {address}\nlease_file /dev/null\npidfile /dev/null\n"
-                                        f"option subnet 255.255.255.0\noption dns 10.25.0.1\noption domain {domain}\n")
-    with subprocess.Popen(["busybox", "udhcpd", "-f", "-a", "1", folder / "udhcpd.conf"], stderr=subprocess.DEVNULL) as server:
-        try:
-            yield
-        finally:
-            server.kill()
-
-
-@test
-def moved_to_another_network():
-    """A running gateway whose cable moves to another network takes that network's address and search domain"""
-    with Box({"network.txt": "name = press-7"}) as box:
-        with dhcp_server(box.folder, "10.25.0.2", "hall.test"):
-            box.start().hear("self-test passed")
-            until("the first lease is reported", lambda: "is up at 10.25.0.2" in box.shell("cat /run/network/port.state"))
-            assert "search hall.test" in box.shell("cat /etc/resolv.conf")
-        subprocess.run(["ip", "link", "set", "lan", "down"], check=True)
-        until("the link is down", lambda: "has no link" in box.shell("cat /run/network/port.state"))
-        subprocess.run(["ip", "link", "set", "lan", "up"], check=True)
-        subprocess.run(["ip", "route", "add", "224.0.0.0/4", "dev", "lan"], check=True)  # it went with the link
-        with dhcp_server(box.folder, "10.25.0.3", "yard.test"):
-            until("the second lease is reported", lambda: "is up at 10.25.0.3" in box.shell("cat /run/network/port.state"))
-            assert "search yard.test" in box.shell("cat /etc/resolv.conf")
 
 
 @test
