@@ -74,9 +74,19 @@ start() {
   die "Cassandra does not answer: see $dir/log"
 }
 
+# Waits until the node is gone, because it writes to its folder while it shuts down.
+stop() {
+  local pid
+  [ -f "$1/pid" ] || return 0
+  pid=$(cat "$1/pid")
+  rm "$1/pid"
+  kill "$pid" 2>/dev/null || return 0
+  timeout 60 tail --pid="$pid" -s 0.2 -f /dev/null || kill -9 "$pid"
+}
+
 case ${1:-} in
   start) start "${@:2}" ;;
-  stop) [ ! -f "${2:?}/pid" ] || kill "$(cat "$2/pid")" 2>/dev/null || true ;;
+  stop) stop "${2:?}" ;;
   nodetool) need_java_17 && java "@$here/java.args" -Xms32m -XX:TieredStopAtLevel=1 -cp "lib/*" org.apache.cassandra.tools.NodeTool -h 127.0.0.1 -p "${@:2}" ;;
   *) die "usage: cassandra.sh start DIR CQL_PORT PEER_PORT [HOST SEED] | stop DIR | nodetool JMX_PORT WORD..." ;;
 esac

@@ -38,7 +38,9 @@ WIDE = re.compile("[\U00010000-\U0010ffff]")  # two units of UTF-16
 MASK = re.compile(f"([*?]|{WIDE.pattern})+")
 SECONDS_APART_MAX = 100
 SUMS_UP = re.compile(r"LIMIT|GROUP|(count|min|max|sum|avg)\(")  # rows that are missing then show in others
+AGGREGATES = re.compile(r"(count|min|max|sum|avg)\(", re.I)
 OF_AN_INDEX = re.compile("(CREATE|DROP) (CUSTOM )?INDEX")
+TOKEN_BOUND = re.compile(r"token\([\w, ]+\) [<>]=? (?:-?\d+|token\(.*?\)(?= AND | ALLOW | GROUP | ORDER | PER | LIMIT |$))")
 CHANGES_SCHEMA = re.compile("ALTER|CREATE|DROP")
 
 
@@ -116,6 +118,14 @@ class History:
         if outcome.has_rows() and re.match(rf"SELECT.* WHERE.*\b({names})\b", statement.text):
             self.report.indexed["answered queries by an indexed column"] += 1
 
+    def token_bounds_hold_no_row(self, statement):
+        """Whether the statement has two token bounds within which, without its other clauses, neither node finds a row."""
+        bounds = TOKEN_BOUND.findall(statement.plain().text)
+        if len(bounds) != 2:
+            return False
+        alone = self.pair.one(Statement(f"SELECT * FROM t WHERE {' AND '.join(bounds)} LIMIT 1"))
+        return all(outcome.has_rows() and not outcome.shown() for outcome in alone)
+
     def remarks(self, statement, outcomes):
         """What one has to know of the table to judge a difference."""
         remarks = " -- expired" if EXPIRE in self.done else ""
@@ -142,6 +152,8 @@ class History:
             remarks += " -- the least timestamp"
         theirs, ours = (len(outcome.shown()) for outcome in outcomes)
         fewer = not outcomes[0].error and (theirs < ours + bool(SUMS_UP.search(statement.text)) or known.fails_on_a_row(outcomes[1]))
+        if (ours == 0 or ours == 1 and AGGREGATES.search(statement.text)) and self.token_bounds_hold_no_row(statement):
+            remarks += " -- no row within the token bounds"
         remarks += " -- on a table with indexes" if self.table.indexes else ""
         if any(c.role == "static" and f" {c.name} CONTAINS" in statement.text for c in self.table.columns):
             remarks += " -- in a static collection"

@@ -50,7 +50,7 @@ KNOWN = [
     ("^invalid and rows", r"^BEGIN.* IF ", "list which is null", "", "of a batch with conditions Cassandra reads the rows under conditions alone, and takes other lists for null"),
     ("^invalid and (rows|function_failed)$", "GROUP BY .*ALLOW FILTERING", "(?i)(order|group) by|when selecting only static columns", "", "with ALLOW FILTERING, Ringlet groups and sorts by any column"),
     ("^function_failed and rows$", r"[/%].* LIMIT ", "by zero|undefined", "", "Cassandra divides by zero in a row beyond the LIMIT"),
-    (FINDS_LESS + "|" + FINDS_MORE, r"^(?=.*[kp]\d (IN|=) ).*token\(.*\) [<>].* AND token\(", "", "", "beside given keys, Cassandra lets reversed token bounds wrap around the ring"),
+    (FINDS_LESS + "|" + FINDS_MORE, r"[kp]\d (IN|=) .* -- no row within the token bounds", "", "", "beside given keys, Cassandra lets reversed token bounds wrap around the ring"),
     ("^rows$", "(JSON|to_json|CAST).* -- the least float", "", "", "Java writes the least float with a digit more than it needs"),
     ("^rows$", "(JSON|to_json|CAST).* -- the least timestamp", "", "", "Cassandra shows years before the first without their sign"),
     ("^(ok|write_failure) and invalid", "JSON", "", "Unable to (make (short|byte) from ''|convert '' to a duration)", "Cassandra takes from JSON an empty value that it rejects as bytes"),
