@@ -20,6 +20,21 @@ def dhcp_server(folder, address, domain):
             server.kill()
 
 
+def advertised(box):
+    """The address that the node gives drivers, and in a ring its peers."""
+    with box.connect() as cluster:
+        return cluster.connect().execute("SELECT broadcast_address FROM system.local").one().broadcast_address
+
+
+@contextlib.contextmanager
+def box_with_earlier_lease():
+    with Box({"network.txt": ""}) as box:
+        with dhcp_server(box.folder, box.host, "hall.test"):
+            box.start().settle()
+            box.hear("self-test passed")
+        yield box
+
+
 @test
 def moved_to_another_network():
     """A running gateway whose cable moves to another network takes that network's address and search domain"""
@@ -47,8 +62,7 @@ def check_lease_before(line):
         box.start().hear("held for the lease")
         with dhcp_server(box.folder, box.host, "hall.test"):
             box.settle()
-        with box.connect() as cluster:
-            assert cluster.connect().execute("SELECT broadcast_address FROM system.local").one().broadcast_address == box.host
+        assert advertised(box) == box.host
 
 
 @test
@@ -61,3 +75,54 @@ def lease_while_choosing():
 def lease_while_starting():
     """A lease that arrives just before the node's process exists is the address that drivers get"""
     check_lease_before("exec start-stop-daemon")
+
+
+@test
+def same_lease_late():
+    """A gateway that boots before its router keeps its last address, so that the late lease interrupts nothing"""
+    with box_with_earlier_lease() as box:
+        box.cut_power()
+        box.start().ready()
+        process = box.shell("cat /run/node.pid")
+        until("the console's URL is shown", lambda: box.shell("ls /run").count("claim.txt"))
+        assert box.host not in box.shell("cat /run/claim.txt"), "the console's URL has an address that the gateway may not get"
+        with dhcp_server(box.folder, box.host, "hall.test"):
+            until("the lease is reported", lambda: f"is up at {box.host}" in box.shell("cat /run/network/port.state"))
+        assert advertised(box) == box.host
+        assert box.shell("cat /run/node.pid") == process and "shutting down" not in box.told
+
+
+@test
+def other_lease_late():
+    """A late lease for another address replaces the last one, also at the next boot"""
+    with box_with_earlier_lease() as box:
+        box.cut_power()
+        box.start().ready()
+        box.host = "10.25.0.3"
+        with dhcp_server(box.folder, box.host, "hall.test"):
+            box.settle()
+        assert advertised(box) == box.host
+        box.cut_power()
+        box.start().ready()
+        assert f"starting the node at {box.host}" in box.told
+
+
+@test
+def corrupt_last_address():
+    """A gateway whose record of its last address is corrupt still starts without a lease"""
+    with box_with_earlier_lease() as box:
+        box.shell("echo 10.25.0.999 >/data/last-address; sync")
+        box.cut_power()
+        box.start().hear("self-test passed")
+
+
+@test
+def late_lease_after_update():
+    """The first start after a release that recorded no address waits for a late lease instead of advertising 127.0.0.1"""
+    with box_with_earlier_lease() as box:
+        box.shell("rm -f /data/last-address; sync")
+        box.cut_power()
+        box.start().hear("(?s)(broadcasting discover.*){4}")  # more than the usual wait of six seconds
+        with dhcp_server(box.folder, box.host, "hall.test"):
+            box.settle()
+        assert advertised(box) == box.host and "shutting down" not in box.told

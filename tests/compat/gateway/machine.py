@@ -136,8 +136,9 @@ class Gateway:
         return time.monotonic() - self.began
 
     def settle(self):
-        """Waits for the node that knows its address: if that comes late, the node starts a second time."""
-        self.ready(after=self.hear("starting the node at ").end())
+        """Waits for the gateway's address and for the node that has it: if a new one comes late, the node starts a second time."""
+        address = self.hear(r"this gateway is \S+, at (\S+)\s")[1]
+        self.ready(after=self.hear(rf"starting the node at {re.escape(address)}\s").end())
 
     def monitor(self, command):
         """Runs a command of QEMU's monitor."""
