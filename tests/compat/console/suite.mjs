@@ -53,6 +53,8 @@ test("Health says how the node is in one sentence, and its charts move", async (
   const chart = page.locator(".chart .line").first();
   await chart.waitFor({ state: "attached" }); // a flat line has no height, and counts as hidden
   const before = await chart.getAttribute("d");
+  // After five idle minutes the line is flat from end to end, and only a request changes it.
+  await cql(`SELECT * FROM ${space}.readings LIMIT 1`);
   await page.waitForFunction((old) => document.querySelector(".chart .line").getAttribute("d") !== old, before);
   must((await page.locator(".checks dd").count()) >= 3, "the checks say too little");
 });
